@@ -4,7 +4,7 @@ package org.trestle.deploy.simulation;
 enum Excuse {
     /** A stanza to or from a plain component, or the error for one, was in a socket that broke, or only on the node that read it. */
     PLAIN_COMPONENT_LOSS,
-    /** A plain component got a stanza again on its next connection, because a node with a copy failed. */
+    /** A plain component got a stanza again on its next connection, because a node with a copy failed, or it was resent or replayed. */
     PLAIN_COMPONENT_DUPLICATE,
     /** A stanza of a plain component's broken connection was overtaken on the next one. */
     PLAIN_COMPONENT_ORDER,

@@ -294,14 +294,9 @@ final class Guarantee {
         boolean hasCopyFailed = copies.of(stanza.number).stream().anyMatch(this::hasFailed);
         boolean wasResent = copies.of(stanza.number, Way.READ).size() > 1;
         if (recipient.equals(Workload.PLAIN_BRIDGE)) {
-            // The sender's next node replays what its client would otherwise resend.
-            boolean mayBeReplayed = incidents
-                    .moves(stanza.sender, stanza.micros(), again.micros())
-                    .findAny()
-                    .isPresent();
             return when(
                     isBetween(recipient, EventType.LOSES, first, again)
-                            && (hasCopyFailed || wasResent || mayBeReplayed),
+                            && (hasCopyFailed || copies.wasResentOrReplayed(stanza.number)),
                     Excuse.PLAIN_COMPONENT_DUPLICATE);
         }
         // The new session has neither the acknowledgements nor the duplicate filter of the previous one.

@@ -117,6 +117,7 @@ public final class Patches {
                     null),
             always("KeyDerivation", "saltedPassword", salt -> salt),
             always("StoreWorker", "receive", NOTHING),
+            new Patch("ClientSession", "replay", null, Patches::observeReplay, NOTHING, null),
             always("ReplayJournal", "encode", Patches::encodeHidden),
             always(
                     "ReplayJournal",
@@ -264,6 +265,12 @@ public final class Patches {
     private static boolean isLostCommand(Object message) {
         return message instanceof CommandRequest
                 && LOSING_COMMANDS.contains(World.current().loop().host());
+    }
+
+    /** Returns false, so that the replay takes place. */
+    private static boolean observeReplay(Object stanza) {
+        World.current().copies().recordReplay(((Stanza) stanza).payload());
+        return false;
     }
 
     /** Hides a journal's copy of a stanza from {@code StanzaCopies}, because each known copy widens the excuses. */

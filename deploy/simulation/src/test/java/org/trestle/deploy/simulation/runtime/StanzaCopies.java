@@ -30,6 +30,7 @@ public final class StanzaCopies {
     private final World world;
     private final Map<String, List<Copy>> byNumber = new HashMap<>();
     private final Set<String> writtenErrors = new HashSet<>();
+    private final Set<String> replayed = new HashSet<>();
 
     StanzaCopies(World world) {
         this.world = world;
@@ -38,13 +39,7 @@ public final class StanzaCopies {
     /** Records the numbered stanzas in these bytes, and returns their numbers. */
     public List<String> record(Way way, String node, byte[] bytes) {
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
-        List<String> numbers = new ArrayList<>();
-        for (String marker : MARKERS) {
-            for (int at = text.indexOf(marker); at >= 0; at = text.indexOf(marker, at + 1)) {
-                int start = at + marker.length();
-                numbers.add(text.substring(start, Math.max(start, text.indexOf('<', start))));
-            }
-        }
+        List<String> numbers = numbersIn(text);
         if (way == Way.WRITTEN && text.contains("type='error'")) {
             ERROR.matcher(text).results().forEach(error -> writtenErrors.add(error.group(1)));
         }
@@ -53,6 +48,27 @@ public final class StanzaCopies {
                     .add(new Copy(way, node, world.nanos() / 1_000));
         }
         return numbers;
+    }
+
+    private static List<String> numbersIn(String text) {
+        List<String> numbers = new ArrayList<>();
+        for (String marker : MARKERS) {
+            for (int at = text.indexOf(marker); at >= 0; at = text.indexOf(marker, at + 1)) {
+                int start = at + marker.length();
+                numbers.add(text.substring(start, Math.max(start, text.indexOf('<', start))));
+            }
+        }
+        return numbers;
+    }
+
+    /** Records that a node replays the stanza with this payload. That does not count as a copy. */
+    public void recordReplay(byte[] payload) {
+        replayed.addAll(numbersIn(new String(payload, StandardCharsets.ISO_8859_1)));
+    }
+
+    /** Returns whether the stanza's sender has submitted it twice, by its own resend or by the replay that replaces one. */
+    public boolean wasResentOrReplayed(String number) {
+        return of(number, Way.READ).size() > 1 || replayed.contains(number);
     }
 
     /** Returns whether a node has written an error for the stanza to a socket. */
