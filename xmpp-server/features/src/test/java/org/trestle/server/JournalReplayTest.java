@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.TestCluster.await;
 
+import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +23,8 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -83,6 +86,30 @@ final class JournalReplayTest extends ArchiveFixture {
         loseNode(0);
 
         assertInstanceOf(ResumeResult.Failed.class, alice.resume(cluster.node(2), newStream(), id, 0));
+    }
+
+    @Test
+    void aPauseDuringTheMoveDoesNotOutlastItsRequest() throws Exception {
+        String id = resumable();
+        Peer fresh = newStream();
+        cluster.log().lag(home().id, true);
+        CompletableFuture<ResumeResult> resumption = alice.resuming(cluster.node(2), fresh, id, 0);
+        cluster.settle();
+        controlFlowOfAlice(false);
+        assertFalse(fresh.isReading());
+
+        cluster.log().lag(home().id, false);
+        pass(200);
+        assertInstanceOf(ResumeResult.Resumed.class, await(resumption));
+        controlFlowOfAlice(true);
+
+        assertTrue(fresh.isReading());
+    }
+
+    private void controlFlowOfAlice(boolean mayRead) throws Exception {
+        Frame.FlowControl flow = new Frame.FlowControl(mayRead, alice.jid, "bob");
+        cluster.node(2).receiveDelayed(cluster.node(1).id, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));
+        cluster.settle();
     }
 
     @Test

@@ -241,6 +241,8 @@ final class SessionMigration implements RemoteResumption {
                 .whenComplete((restore, failed) -> session.runLater(() -> {
                     incoming.remove(session.id(), now);
                     stopExpecting(knownBinding, failed);
+                    // A recipient may have paused the session meanwhile, and its release would miss a detached stream.
+                    session.stream().reading(true);
                     CompletionStage<ResumeResult> outcome = restore == null
                             ? CompletableFuture.completedFuture(failed(session, failed))
                             : restore.get();
