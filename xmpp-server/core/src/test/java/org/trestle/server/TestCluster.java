@@ -105,7 +105,7 @@ public final class TestCluster implements AutoCloseable {
     public TestCluster(int size, SessionLimits limits, TestFeatures features) throws Exception {
         this.features = features;
         for (int i = 0; i < size; i++) {
-            nodes.add(new Node(i, limits));
+            new Node(i, limits);
         }
         for (String name : List.of("cb1", "cb2", "cb3")) {
             nodes.get(0)
@@ -172,7 +172,6 @@ public final class TestCluster implements AutoCloseable {
     /** Starts one more node. Like a restarted one, it has the replicated state but has not seen the events that led to it. */
     Node addNode() throws Exception {
         Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
-        nodes.add(node);
         node.tables
                 .commit(node.state.memberRowsChange(node.id, 1 << 30))
                 .toCompletableFuture()
@@ -333,6 +332,7 @@ public final class TestCluster implements AutoCloseable {
             accounts = new ReplicatedAccountStore(tables, derivation, timers::now);
             // Its periodic work is not started, because tests that advance the clock count log entries.
             store = new ReplicatedStore(records, this, timers, registry);
+            nodes.add(this); // The other nodes may choose this one as their standby as soon as its server exists.
             core = new RoutingAndSessionWiring(new RoutingAndSessionWiring.Dependencies(
                     this,
                     store,

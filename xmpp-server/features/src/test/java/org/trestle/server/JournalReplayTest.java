@@ -106,6 +106,22 @@ final class JournalReplayTest extends ArchiveFixture {
         assertTrue(fresh.isReading());
     }
 
+    @Test
+    void aSessionDoesNotMoveAgainBeforeItsStandbyHasIt() throws Exception {
+        String id = resumable();
+        cluster.node(1).standbyAcksBlocked = true;
+        cluster.node(1).dropsFrames = FrameType::isReplication;
+        resumed(alice, 1, id, 0, 0);
+        CompletableFuture<ResumeResult> resumption = alice.resuming(home(), newStream(), id, 0);
+        cluster.settle();
+        assertFalse(resumption.isDone());
+
+        loseNode(1);
+        pass(2_000);
+
+        assertInstanceOf(ResumeResult.Resumed.class, await(resumption));
+    }
+
     private void controlFlowOfAlice(boolean mayRead) throws Exception {
         Frame.FlowControl flow = new Frame.FlowControl(mayRead, alice.jid, "bob");
         cluster.node(2).receiveDelayed(cluster.node(1).id, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));

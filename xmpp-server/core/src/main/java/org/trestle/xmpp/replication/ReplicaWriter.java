@@ -83,7 +83,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     private volatile long moveIndex;
 
     /** Completes when the standby has acknowledged the latest snapshot. It is null if none has been sent. */
-    private @Nullable CompletableFuture<?> snapshot;
+    private volatile @Nullable CompletableFuture<?> snapshot;
 
     private boolean isDirty;
     private boolean isStateDirty;
@@ -162,13 +162,19 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     /** Called when a snapshot has been written. */
     void onSnapshot() {
-        CompletionStage<?> replicated = awaitJournal();
-        snapshot = replicated == null ? null : replicated.toCompletableFuture();
+        snapshot = isWriting() ? replicator.awaitReplicated(session).toCompletableFuture() : null;
     }
 
     @Override
     public boolean awaitsSnapshot() {
-        return snapshot != null && !snapshot.isDone();
+        return unconfirmedSnapshot() != null;
+    }
+
+    /** Completes when the standby has the latest snapshot. Returns null if there is nothing to wait for. Thread-safe. */
+    @Nullable
+    CompletionStage<?> unconfirmedSnapshot() {
+        CompletableFuture<?> latest = snapshot;
+        return latest == null || latest.isDone() ? null : latest;
     }
 
     @Override

@@ -125,31 +125,41 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
         cluster.rpc().register(FETCH_SUBJECT, move -> store.transfers().fetch(text(move)));
         cluster.rpc().register(QUEUES_SUBJECT, session -> findQueuedStanza(text(session)));
-        cluster.rpc().register(HOSTS_SUBJECT, session -> {
-            if (!cluster.hasValidLease()) {
-                // Fail the request, so that the session does not move while this node has no valid lease. This node may
-                // have missed stanzas for the session, and their senders' nodes reroute them only after the cluster has
-                // declared this node lost.
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
-            }
-            Standby current = standby;
-            if (current != null && cluster.isLinkImpaired(current.node())) {
-                // This node may withdraw during the move, and later stanzas would overtake those that the replica
-                // lacks.
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException("this node's link to its standby is impaired"));
-            }
-            Endpoint local = endpoints.get(text(session));
-            if (endpoints.isExpected(text(session))
-                    || (local instanceof ClientSession moving && moving.isRestoring() && !moving.isResumable())) {
-                // A client logs in again if its attempts to resume are refused for long enough.
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException("the session is still moving to this node"));
-            }
-            boolean isHosted = local instanceof ClientSession here && here.isResumable();
-            return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
-        });
+        cluster.rpc().register(HOSTS_SUBJECT, session -> answerWhetherHosted(text(session)));
+    }
+
+    /** Answers {@link #hostsSession}. A positive answer allows the session to move away from this node. */
+    private CompletionStage<byte[]> answerWhetherHosted(String session) {
+        if (!cluster.hasValidLease()) {
+            // Fail the request, so that the session does not move while this node has no valid lease. This node may
+            // have missed stanzas for the session, and their senders' nodes reroute them only after the cluster has
+            // declared this node lost.
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
+        }
+        Standby current = standby;
+        if (current != null && cluster.isLinkImpaired(current.node())) {
+            // This node may withdraw during the move, and later stanzas would overtake those that the replica
+            // lacks.
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("this node's link to its standby is impaired"));
+        }
+        Endpoint local = endpoints.get(session);
+        if (endpoints.isExpected(session)
+                || (local instanceof ClientSession moving && moving.isRestoring() && !moving.isResumable())) {
+            // A client logs in again if its attempts to resume are refused for long enough.
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("the session is still moving to this node"));
+        }
+        CompletionStage<?> snapshot = local instanceof ClientSession restored
+                ? ReplicaWriter.of(restored).unconfirmedSnapshot()
+                : null;
+        if (snapshot != null) {
+            // If this node failed during the move, its standby could not hand the session over instead.
+            return snapshot.thenCompose(confirmed -> answerWhetherHosted(session));
+        }
+        boolean isHosted = local instanceof ClientSession here && here.isResumable();
+        return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
     }
 
     public SessionReplicas replicas() {
