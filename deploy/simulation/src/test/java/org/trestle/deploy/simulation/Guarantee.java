@@ -238,9 +238,13 @@ final class Guarantee {
                 && stanza.recipient.equals(Workload.PLAIN_BRIDGE)
                 && incidents
                         .loginsAfter(stanza.sender, stanza.micros())
-                        .anyMatch(login -> incidents
-                                .moves(stanza.sender, stanza.micros(), login.micros())
-                                .anyMatch(move -> incidents.failsAfter(move.to(), login.micros())));
+                        .anyMatch(login -> Stream.concat(
+                                        copies.of(stanza.number, Way.READ).stream()
+                                                .map(Copy::node),
+                                        incidents
+                                                .moves(stanza.sender, stanza.micros(), login.micros())
+                                                .map(SimCluster.Move::to))
+                                .anyMatch(node -> incidents.failsAfter(node, login.micros())));
     }
 
     private @Nullable Excuse forLoss(Stanza stanza) {
