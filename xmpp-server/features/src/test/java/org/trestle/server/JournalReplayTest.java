@@ -244,6 +244,24 @@ final class JournalReplayTest extends ArchiveFixture {
     }
 
     @Test
+    void aMessageIsNotAcknowledgedWhileItsCopyWaitsForADeviceOnAStandby() throws Exception {
+        resumable();
+        Peer tablet = device(bob, 2, "tablet", 0, true);
+        String tablets = enabled(tablet);
+        tablet.drained();
+        loseNode(2);
+        chat(alice, bob.jid.toString(), "<body>copied</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
+        bob.expectMessage("copied");
+        CompletableFuture<?> acknowledged = alice.safe().toCompletableFuture();
+        pass(1_000);
+        assertFalse(acknowledged.isDone());
+
+        resumed(tablet, 1, tablets, 0, 0);
+
+        await(acknowledged);
+    }
+
+    @Test
     void aCopyForAMovingDeviceIsNotOvertakenAfterItsSenderHasMoved() throws Exception {
         String id = resumable();
         Peer tablet = device(bob, 1, "tablet", 0, true);

@@ -223,8 +223,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. A copy for a session that waits
-     * on its standby does not count, except for unavailable presence: nothing else would end the directed presence of a session that continues.
+     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. A copy of a presence
+     * for a session that waits on its standby does not count, unless it is unavailable: nothing else would end the directed presence of a
+     * session that continues.
      */
     private static String awaitingSequenceOf(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
         if (envelope.stanza() instanceof Presence presence
@@ -232,7 +233,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 && envelope.source() instanceof ClientSession sender) {
             return sender.id();
         }
-        return recipient == RecipientSelectionMode.EACH && to.waiting() ? "" : envelope.sequenceId();
+        boolean isExempt =
+                recipient == RecipientSelectionMode.EACH && to.waiting() && !(envelope.stanza() instanceof Message);
+        return isExempt ? "" : envelope.sequenceId();
     }
 
     /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
