@@ -118,8 +118,9 @@ public final class NodeIdentity implements TransportIdentity {
 
     /**
      * Loads an identity. If a file is missing, unreadable or mismatched, the exception names it and states the remedy.
+     * It waits for a {@link #replace} in this process, because the files do not match meanwhile.
      */
-    public static NodeIdentity load(Path directory) throws IOException {
+    public static synchronized NodeIdentity load(Path directory) throws IOException {
         Path idFile = directory.resolve(ID);
         Path keyFile = directory.resolve(KEY);
         Path certificateFile = directory.resolve(CERTIFICATE);
@@ -181,6 +182,12 @@ public final class NodeIdentity implements TransportIdentity {
 
     /** Replaces an earlier identity of this node. After a crash, {@link #load} returns either that one or this one. */
     public void replace(Path directory) throws IOException {
+        synchronized (NodeIdentity.class) {
+            replaceFiles(directory);
+        }
+    }
+
+    private void replaceFiles(Path directory) throws IOException {
         if (!members.isEmpty()) {
             KeyFiles.write(directory.resolve(MEMBERS), Pem.encode(members));
         }

@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
@@ -119,6 +120,24 @@ final class NodeIdentityTest {
     private static String refusal(Path directory) {
         return assertThrows(IOException.class, () -> NodeIdentity.load(directory))
                 .getMessage();
+    }
+
+    @Test
+    void anIdentityCanBeLoadedWhileItIsRenewed() throws Exception {
+        Path directory = root.resolve("cluster");
+        NodeIdentity old = NodeIdentity.create(NODE, ca, NOW);
+        old.save(directory);
+        FutureTask<Void> renewals = new FutureTask<>(() -> {
+            for (int i = 0; i < 10; i++) {
+                old.renewed(ca, NOW).replace(directory);
+            }
+            return null;
+        });
+        new Thread(renewals).start();
+        do {
+            assertEquals(NODE, NodeIdentity.load(directory).node());
+        } while (!renewals.isDone());
+        renewals.get();
     }
 
     @Test
