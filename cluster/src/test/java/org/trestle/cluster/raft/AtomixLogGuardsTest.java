@@ -59,6 +59,10 @@ final class AtomixLogGuardsTest {
             Node leader = nodes.leader();
             Node cut = nodes.follower();
             LogCluster.submit(cut, "before-", 3);
+            // A follower can know a result before the leader's response, and its next command may wait for that
+            // response.
+            nodes.agree();
+            LogCluster.get(leader.log().barrier());
             nodes.hub.silence(leader.id, cut.id); // it can still send, but receives no responses
             CompletableFuture<byte[]> unanswered =
                     cut.log().submit(LogCluster.bytes("once")).toCompletableFuture();
