@@ -37,6 +37,8 @@ public final class NodeIdentity implements TransportIdentity {
     private static final String REMEDY = "restore it from a backup of this node, or move the directory away and run"
             + " \"xmpp cluster join\" again, which gives the node a new identity";
 
+    private static final Object FILES_LOCK = new Object();
+
     private final NodeId node;
     private final PrivateKey key;
     private final X509Certificate certificate;
@@ -120,7 +122,13 @@ public final class NodeIdentity implements TransportIdentity {
      * Loads an identity. If a file is missing, unreadable or mismatched, the exception names it and states the remedy.
      * It waits for a {@link #replace} in this process, because the files do not match meanwhile.
      */
-    public static synchronized NodeIdentity load(Path directory) throws IOException {
+    public static NodeIdentity load(Path directory) throws IOException {
+        synchronized (FILES_LOCK) {
+            return readFiles(directory);
+        }
+    }
+
+    private static NodeIdentity readFiles(Path directory) throws IOException {
         Path idFile = directory.resolve(ID);
         Path keyFile = directory.resolve(KEY);
         Path certificateFile = directory.resolve(CERTIFICATE);
@@ -182,7 +190,7 @@ public final class NodeIdentity implements TransportIdentity {
 
     /** Replaces an earlier identity of this node. After a crash, {@link #load} returns either that one or this one. */
     public void replace(Path directory) throws IOException {
-        synchronized (NodeIdentity.class) {
+        synchronized (FILES_LOCK) {
             replaceFiles(directory);
         }
     }
