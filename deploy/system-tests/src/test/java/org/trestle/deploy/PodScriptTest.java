@@ -30,7 +30,7 @@ final class PodScriptTest {
     private String run(String mode, String dns) throws Exception {
         Files.writeString(folder.resolve("pods"), "calls-0 calls-1 calls-2 calls-3 calls-4\n");
         String script = Files.readString(Path.of("src/helm/pod"))
-                .replaceAll("/(etc|var/lib|opt)/trestle(/conf|/bin)?", folder.toString())
+                .replaceAll("/(etc|var/lib)/trestle", folder.toString())
                 .replace(">/proc/1/fd/1", "")
                 .replace("exec trestle", "trestle");
         String getent = "getent() { case $2 in " + dns + " *) return 2 ;; esac; }\n";
@@ -61,8 +61,6 @@ final class PodScriptTest {
 
     @Test
     void aPodDoesNotStartWithChangedOptionsThatFailTheCheck() throws Exception {
-        Files.copy(Path.of("src/dist/bin/program"), folder.resolve("trestle"));
-        Files.writeString(folder.resolve("reference.conf"), " peers = []");
         Files.createDirectory(folder.resolve("cluster"));
         Path options = Files.writeString(folder.resolve("trestle.conf"), "right");
         assertTrue(run("node", "").contains("config check"));
@@ -73,16 +71,5 @@ final class PodScriptTest {
 
         Files.writeString(options, "right");
         assertEquals("trestle run --config node.conf\n", run("node", ""));
-    }
-
-    @Test
-    void onlyAnImageThatKnowsTheOptionGetsThePeers() throws Exception {
-        Path reference = Files.copy(
-                Path.of("../xmpp-server/runtime/src/main/resources/reference.conf"), folder.resolve("reference.conf"));
-        String current = run("node", "");
-        assertTrue(current.contains("--config node.conf") && !current.contains("cluster form"), current);
-        Files.writeString(reference, "trestle { cluster { witness = false } }");
-        String older = run("node", "");
-        assertTrue(older.contains("--config trestle.conf") && older.contains("cluster form calls-0"), older);
     }
 }
