@@ -6,16 +6,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jivesoftware.smack.SmackException.NoResponseException;
 import org.jivesoftware.smack.SmackException.NotConnectedException;
 import org.jivesoftware.smack.StanzaCollector;
 import org.jivesoftware.smack.StanzaListener;
+import org.jivesoftware.smack.XMPPException.XMPPErrorException;
 import org.jivesoftware.smack.filter.StanzaFilter;
+import org.jivesoftware.smack.packet.IQ;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.Presence;
 import org.jivesoftware.smack.packet.Stanza;
 import org.jivesoftware.smack.packet.TopLevelStreamElement;
+import org.jivesoftware.smack.roster.packet.RosterPacket;
+import org.jivesoftware.smack.roster.packet.RosterPacket.ItemType;
 import org.jivesoftware.smack.tcp.XMPPTCPConnection;
 import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
+import org.jivesoftware.smackx.iqprivate.PrivateDataManager;
+import org.jivesoftware.smackx.iqprivate.packet.DefaultPrivateData;
 import org.jivesoftware.smackx.muc.MultiUserChatManager;
 import org.jivesoftware.smackx.omemo.OmemoManager;
 import org.jivesoftware.smackx.omemo.util.OmemoConstants;
@@ -30,10 +37,15 @@ import org.jxmpp.jid.EntityBareJid;
  * <p>It also works around two faults that make {@code OmemoMamDecryptionTest} depend on timing. That test queries the
  * recipient's archive without waiting for the message to arrive. And {@code OmemoManager} cannot remove its listener, because it
  * passes a new method reference each time, so the listener uses up the key with which the test wants to decrypt the archived copy.
+ *
+ * <p>The roster tests remove a contact, and then take the contact's next presence for the result of their own request. The removal
+ * causes presence too (RFC 6121 2.5.2), and nothing orders that before the answer on the other connection.
  */
 public final class SinttestConnection extends XMPPTCPConnection {
     /** The OMEMO messages that a test has sent and that no connection has received yet, by their ID. */
     private static final Map<String, CountDownLatch> IN_FLIGHT = new ConcurrentHashMap<>();
+
+    private static final List<SinttestConnection> ALL = new CopyOnWriteArrayList<>();
 
     /** The framework creates its connections on the thread that runs the tests. */
     private final Thread tests = Thread.currentThread();
@@ -43,6 +55,25 @@ public final class SinttestConnection extends XMPPTCPConnection {
 
     public SinttestConnection(XMPPTCPConnectionConfiguration configuration) {
         super(configuration);
+        ALL.add(this);
+    }
+
+    @Override
+    @SuppressWarnings("TypeParameterUnusedInFormals") // Smack declares the method.
+    public <I extends IQ> I sendIqRequestAndWaitForResponse(IQ request)
+            throws NoResponseException, XMPPErrorException, NotConnectedException, InterruptedException {
+        I response = super.sendIqRequestAndWaitForResponse(request);
+        if (request instanceof RosterPacket roster
+                && roster.getRosterItems().stream().anyMatch(item -> item.getItemType() == ItemType.remove)) {
+            for (SinttestConnection other : ALL) {
+                if (other.isAuthenticated() && !other.equals(this)) {
+                    // This write follows the removal in the log, so its answer follows the removal's presence.
+                    PrivateDataManager.getInstanceFor(other)
+                            .setPrivateData(new DefaultPrivateData("barrier", "urn:trestle:test"));
+                }
+            }
+        }
+        return response;
     }
 
     @Override
