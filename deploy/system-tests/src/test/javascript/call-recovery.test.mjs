@@ -6,9 +6,12 @@ import FakeTimers from "@sinonjs/fake-timers";
 import { JSDOM } from "jsdom";
 import { Call } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/call.js";
 import { Client } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/client.js";
+import { MeshMedia } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/mesh.js";
+import { RoundTrip } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/round-trip.js";
 import { ServerConnection } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/server-connection.js";
 import { VideoReduction } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/video-reduction.js";
-import { Line, peerConnectionClass, socketClass } from "./simulated-network.mjs";
+import { xml } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/xmpp.js";
+import { Line, MEDIA_ROUND_TRIPS, peerConnectionClass, socketClass } from "./simulated-network.mjs";
 import { Server } from "./simulated-server.mjs";
 
 const LAN = 10, MOBILE = 200, SATELLITE = 700, SAMPLE_MILLIS = 50;
@@ -267,5 +270,29 @@ for (const [answering, expected] of [["selected", "stalled"], ["media", "working
       await clock.tickAsync(1_000);
     }
     assert.equal(connection.condition, expected);
+  });
+}
+
+/** Two participants in a mesh, whose connections need this long after the offer or answer. Ann initiates the first session. */
+function startMesh(t, connectMillis, signalingMillis) {
+  const clock = installClock(t), line = new Line(connectMillis / MEDIA_ROUND_TRIPS), media = {}, ignore = () => undefined;
+  globalThis.RTCPeerConnection = peerConnectionClass(line, []);
+  for (const [ownJid, other] of [["bob", "ann"], ["ann", "bob"]]) {
+    const people = new Map([[other, { here: ownJid === "ann", session: "1" }]]);
+    const sendIq = async (type, to, jingle) => setTimeout(() => media[to].handleRequest(xml("iq", "jabber:client", { type, from: ownJid }, jingle)), signalingMillis);
+    media[ownJid] = new MeshMedia({ client: { sendIq, answer: ignore, roundTrip: new RoundTrip() }, people, ownJid, sources: [], network: {},
+      changed: ignore, measured: ignore, failed: ignore });
+    people.get(other).here = true;
+  }
+  return { clock, states: () => [media.ann.remote("bob").state, media.bob.remote("ann").state] };
+}
+
+for (const signalingMillis of [LAN, 2_000]) {
+  test(`slow computers connect in a mesh at the second attempt, with signaling that takes ${signalingMillis} ms`, async (t) => {
+    const { clock, states } = startMesh(t, 21_000, signalingMillis);
+    await clock.tickAsync(30_000);
+    assert.deepEqual(states(), ["connecting", "connecting"]);
+    await clock.tickAsync(12_000);
+    assert.deepEqual(states(), ["connected", "connected"]);
   });
 }

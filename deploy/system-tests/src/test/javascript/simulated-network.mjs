@@ -3,7 +3,8 @@
 
 /** What Linux adds to the round-trip time for the first retransmission of TCP. */
 const MIN_RETRANSMISSION_MILLIS = 200;
-const SOCKET_ROUND_TRIPS = 3, MEDIA_ROUND_TRIPS = 8, PACKET_MILLIS = 20;
+const SOCKET_ROUND_TRIPS = 3, PACKET_MILLIS = 20;
+export const MEDIA_ROUND_TRIPS = 8;
 
 export class Line {
   isDown = false;

@@ -123,8 +123,9 @@ export class MeshMedia {
    */
   #open(jid, sid, initiates) {
     const {people, changed, failed} = this.#context;
-    this.remote(jid)?.close();
-    const peer = new Peer(this.#context, jid, sid, initiates);
+    const previous = this.remote(jid);
+    previous?.close();
+    const peer = new Peer(this.#context, jid, sid, initiates, previous?.state === 'connecting');
     this.#sessions.set(jid, {peer, stay: people.get(jid)?.session ?? ''});
     peer.addEventListener('change', () => {
       if (peer.state === 'connected') this.tracksChanged();

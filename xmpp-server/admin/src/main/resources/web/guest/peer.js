@@ -20,8 +20,11 @@ const NO_MICROPHONE_MILLIS = 3_000;
 const RESTART_MILLIS = [3_000, 4_000, 6_000], RESTART_ROUND_TRIPS = 6;
 /** The interval at which an unanswered ICE restart is sent again. */
 const RETRY_MILLIS = 750;
-/** A session that is not established within this time has failed. Browsers would wait much longer. */
-const CONNECT_LIMIT_MILLIS = 15_000, CONNECT_ROUND_TRIPS = 14;
+/**
+ * A session that is not established within this time has failed. Browsers would wait much longer. A repeated attempt gets more time,
+ * because either computer may only be slow.
+ */
+const CONNECT_MILLIS = 15_000, REPEATED_CONNECT_MILLIS = 30_000, CONNECT_ROUND_TRIPS = 14;
 
 /** Implements `RemoteMedia`. Emits `change`, and `failed` once when the session cannot continue. */
 export class Peer extends EventTarget {
@@ -43,6 +46,7 @@ export class Peer extends EventTarget {
   /** @type {RTCIceCandidateInit[]} */
   #earlyCandidates = [];
   #createdAt = performance.now();
+  #connectMillis;
   /** The ICE restarts since media last arrived. */
   #restarts = 0;
   /** The earliest time of the next ICE restart. It is infinite while one is being signaled. */
@@ -53,9 +57,11 @@ export class Peer extends EventTarget {
    * @param {string} jid the participant's JID
    * @param {string} sid the session ID
    * @param {boolean} initiates whether this side is the initiator
+   * @param {boolean} isRepeated whether the previous session with this participant was never established
    */
-  constructor(context, jid, sid, initiates) {
+  constructor(context, jid, sid, initiates, isRepeated) {
     super();
+    this.#connectMillis = isRepeated ? REPEATED_CONNECT_MILLIS : CONNECT_MILLIS;
     this.context = context;
     this.jid = jid;
     this.sid = sid;
@@ -174,7 +180,7 @@ export class Peer extends EventTarget {
       this.#needsKeyFrame = true;
       this.#setState('reconnecting');
       this.#restartIce();
-    } else if (performance.now() - this.#createdAt > this.#path.allow(CONNECT_LIMIT_MILLIS, CONNECT_ROUND_TRIPS)) {
+    } else if (performance.now() - this.#createdAt > this.#path.allow(this.#connectMillis, CONNECT_ROUND_TRIPS)) {
       // An earlier failure of ICE is not final: a relay refuses the first candidates, and others follow.
       this.#fail('no network path');
     }
