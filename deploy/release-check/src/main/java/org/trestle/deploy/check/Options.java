@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param limit the time after which the check stops, or null if there is none
  * @param stages the requested stages; without any, {@code all} decides
+ * @param names the requested jobs have one of these words in their names; without any, the names do not matter
  * @param shard the requested share of the jobs, from 1 to {@code shards}
  */
 record Options(
@@ -18,6 +19,7 @@ record Options(
         @Nullable Duration limit,
         int seeds,
         List<String> stages,
+        List<String> names,
         int shard,
         int shards) {
     static final String USAGE = """
@@ -26,6 +28,7 @@ record Options(
               --minutes N      stops within N minutes; the default is 90
               --seeds N        runs N new seeds of the delivery simulation, and half as many of Raft; the default is 500
               --stages A,B     runs only these stages of .ci/release-plan
+              --jobs A,B       runs only the jobs whose names contain one of these words
               --shard I/N      runs only share I of N, for one of several machines
               --report         prints the report for these options, and runs nothing
             The exit status is 0 if everything passed, 1 after a failure, and 3 if something has not run yet.""";
@@ -40,6 +43,7 @@ record Options(
         Duration limit = null;
         int seeds = DEFAULT_SEEDS;
         List<String> stages = List.of();
+        List<String> names = List.of();
         String shard = "1/1";
         for (Iterator<String> words = arguments.iterator(); words.hasNext(); ) {
             String option = words.next();
@@ -53,6 +57,9 @@ record Options(
                 case "--stages" ->
                     stages = List.of(value(option, words, "\\w[\\w,-]*", "names of stages")
                             .split(","));
+                case "--jobs" ->
+                    names = List.of(value(option, words, "[^,-][^,]*(,[^,]+)*", "parts of the names of jobs")
+                            .split(","));
                 case "--shard" -> shard = value(option, words, "[1-9]\\d?/[1-9]\\d?", "a share such as 1/4");
                 default -> throw new IllegalArgumentException("there is no option \"" + option + "\"");
             }
@@ -63,7 +70,7 @@ record Options(
             throw new IllegalArgumentException("there is no share " + share + " of " + shards);
         }
         return new Options(
-                all, reportOnly, limit == null && !all ? DEFAULT_LIMIT : limit, seeds, stages, share, shards);
+                all, reportOnly, limit == null && !all ? DEFAULT_LIMIT : limit, seeds, stages, names, share, shards);
     }
 
     private static String value(String option, Iterator<String> words, String pattern, String expected) {
@@ -76,6 +83,7 @@ record Options(
 
     boolean requests(Job job) {
         boolean inStage = stages.isEmpty() ? all || !job.stage().equals(Plan.REST) : stages.contains(job.stage());
-        return inStage && Math.floorMod(job.name().hashCode(), shards) == shard - 1;
+        boolean isNamed = names.isEmpty() || names.stream().anyMatch(job.name()::contains);
+        return inStage && isNamed && Math.floorMod(job.name().hashCode(), shards) == shard - 1;
     }
 }

@@ -148,6 +148,11 @@ public final class ReleaseCheck {
         plan.missingClasses().forEach(name -> gaps.add(Plan.FILE + " names " + name + ", which is no test class."));
         List<Job> tests = factory.jobs(plan, options.seeds());
         jobs.addAll(tests);
+        options.names().stream()
+                .filter(name -> jobs.stream()
+                        .filter(options::requests)
+                        .noneMatch(job -> job.name().contains(name)))
+                .forEach(name -> gaps.add("No job of the requested stages has \"" + name + "\" in its name."));
         return tests;
     }
 

@@ -69,6 +69,12 @@ final class ReportTest {
     }
 
     @Test
+    void namesSelectJobsWithinTheRequestedStages() {
+        assertEquals(List.of(bridge), requested("--jobs", "IT"));
+        assertEquals(List.of(unit, other), requested("--all", "--jobs", "Unit,OtherIT"));
+    }
+
+    @Test
     void everyJobBelongsToOneShard() {
         for (Job job : List.of(unit, bridge, other)) {
             assertEquals(
@@ -90,9 +96,24 @@ final class ReportTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--retry", "--minutes", "--minutes 0", "--seeds -1", "--shard 3/2", "--stages --all"})
+    @ValueSource(
+            strings = {
+                "--retry",
+                "--minutes",
+                "--minutes 0",
+                "--seeds -1",
+                "--shard 3/2",
+                "--stages --all",
+                "--jobs --all"
+            })
     void invalidOptionsAreRefused(String line) {
         assertThrows(IllegalArgumentException.class, () -> Options.parse(List.of(line.split(" "))));
+    }
+
+    private List<Job> requested(String... options) {
+        return Stream.of(unit, bridge, other)
+                .filter(Options.parse(List.of(options))::requests)
+                .toList();
     }
 
     private Report report(String... options) {
