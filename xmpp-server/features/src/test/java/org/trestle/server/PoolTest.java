@@ -23,6 +23,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.feature.connector.MissingStandbyAlarms;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.PingHabit;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -426,6 +428,18 @@ final class PoolTest {
     }
 
     @Test
+    void anInstanceIsShownAsActiveOnlyWhenItAcceptsCalls() throws Exception {
+        startPool("a", "b");
+        reportWorking(0);
+        assertFalse(pools.instances(BRIDGE).get(1).acceptsCalls());
+        assertEquals(PoolReport.State.STARTING, reportOf(instances.get(1)).state());
+
+        reportWorking(1);
+        assertTrue(pools.instances(BRIDGE).get(1).acceptsCalls());
+        assertEquals(PoolReport.State.ACTIVE, reportOf(instances.get(1)).state());
+    }
+
+    @Test
     void aPoolThatHasOneInstanceLeftRaisesAnAlarmUnlessTheOtherWasDrained() throws Exception {
         startPool("a", "b");
         MissingStandbyAlarms alarms = new MissingStandbyAlarms(pools, cluster.timers);
@@ -470,6 +484,12 @@ final class PoolTest {
 
     private void drain(Instance instance) throws Exception {
         TestCluster.await(pools.drains().set("cb1", instance.name, BridgeDrains.Drain.KEEPS_CALLS));
+        cluster.settle();
+    }
+
+    private void reportWorking(int index) throws Exception {
+        String link = pools.instances(BRIDGE).get(index).holder().link();
+        TestCluster.await(pools.leases().report(BRIDGE, link, ProgramState.WORKING, PingHabit.ANSWERS));
         cluster.settle();
     }
 

@@ -69,7 +69,8 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
         return all;
     }
 
-    private boolean works(String domain, Lease.Holder holder) {
+    /** Returns whether the program of an instance has answered, or cannot be expected to. */
+    public boolean works(String domain, Lease.Holder holder) {
         return holder.program() == ProgramState.WORKING
                 || (holder.program() == ProgramState.UNKNOWN
                         && (pingHabit(domain) == PingHabit.IGNORES

@@ -8,7 +8,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
-import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.handover.CallParticipants;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
@@ -62,7 +61,7 @@ public record PoolReport(
                     name,
                     lease.holder(),
                     lease.history().stream().findFirst().orElse(null),
-                    stateOf(pools, lease.holder(), drain, own.size()),
+                    stateOf(pools, domain, lease.holder(), drain, own.size()),
                     drain,
                     own.size(),
                     own.stream()
@@ -72,7 +71,7 @@ public record PoolReport(
         return all;
     }
 
-    private static State stateOf(Pools pools, Lease.@Nullable Holder holder, Drain drain, int calls) {
+    private static State stateOf(Pools pools, String domain, Lease.@Nullable Holder holder, Drain drain, int calls) {
         if (holder == null) {
             return State.DISCONNECTED;
         }
@@ -82,7 +81,7 @@ public record PoolReport(
         if (holder.isUnresponsive()) {
             return State.UNRESPONSIVE;
         }
-        if (holder.program() == ProgramState.STARTING) {
+        if (!pools.works(domain, holder)) {
             return State.STARTING;
         }
         return drain == Drain.NONE ? State.ACTIVE : calls > 0 ? State.DRAINING : State.DRAINED;
