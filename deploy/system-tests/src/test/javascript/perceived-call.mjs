@@ -140,14 +140,10 @@ async function showLoss() {
 
 const survive = async (fault, cause) => recover(ann, ben, await cause(), `${mode}, ${engine}`, fault);
 
-/** The call may move to a relay over TCP within a moment, so an observer records the status. */
+/** Ann's page may move the call to a relay over TCP before Ben's notices a stall, so his status need not change. */
 async function interruptUdp() {
-  await ben.page.evaluate(() => {
-    const link = document.querySelector(".head .link");
-    new MutationObserver(() => { window.wasReconnecting ||= link.textContent.startsWith("Reconnecting"); }).observe(link, { childList: true });
-  });
   setUdpLoss(100);
-  await Promise.all([until("Ben reads Reconnecting", () => ben.page.evaluate(() => window.wasReconnecting)), sleep(2_000)]);
+  await sleep(2_000);
   setUdpLoss(0);
   return Date.now();
 }
@@ -156,8 +152,15 @@ async function interruptUdp() {
 const lose = async (victim) =>
   kill(victim === "a node" ? `the node at ${await until("Ben uses a relay", () => ben.page.evaluate(() => window.relayAddress()))}` : victim);
 
-/** The old address stops working without any notice to the other end, as when a laptop changes its network. */
-function changeAddress() {
+/**
+ * The old address stops working without any notice to the other end, as when a laptop changes its network. Only Ben's page can
+ * repair that, so it must notice the interruption and show it.
+ */
+async function changeAddress() {
+  await ben.page.evaluate(() => {
+    const link = document.querySelector(".head .link");
+    new MutationObserver(() => { window.wasReconnecting ||= link.textContent.startsWith("Reconnecting"); }).observe(link, { childList: true });
+  });
   shell(`old=$(ip -o -4 address show uplink | grep -o '10.78.0.[0-9]*' | head -n 1)
     ip address flush dev uplink; ip address add 10.78.0.$((\${old##*.} + 1))/24 dev uplink; ip route add default via 10.78.0.1`);
   return Date.now();
@@ -168,6 +171,7 @@ try {
   await switchOn();
   await survive("an outage of UDP", interruptUdp);
   await survive("a new address", changeAddress);
+  await until("Ben has read Reconnecting", () => ben.page.evaluate(() => window.wasReconnecting));
   await showLoss();
   await followIntent();
   await switchOn();
