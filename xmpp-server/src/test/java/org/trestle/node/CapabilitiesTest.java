@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.Capability;
@@ -22,6 +23,8 @@ import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
 
+@Tag("slow")
+@Tag("selection")
 final class CapabilitiesTest {
     /**
      * Push notifications are the smallest XEP with a command, a setting and stored data. Each of these texts identifies a

@@ -35,6 +35,8 @@ final class SlowDiskTest {
         "theLastMajorityElectsALeader, 0 0 3000",
         "aDistantFollowerThatCompletesTheQuorumWaitsForItsDisk, 0 0 30"
     })
+    @Tag("slow")
+    @Tag("selection")
     void holds(String scenario, String flushMillis) throws Throwable {
         Class<?> type = SIMULATED.loadClass(SlowDiskScenarios.class.getName());
         int[] times = Arrays.stream(flushMillis.split(" "))

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.testing.Repository;
 
@@ -40,6 +41,8 @@ final class ManualLinksTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void pagesThatTheSourcesMentionExist() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path file : Repository.files()) {

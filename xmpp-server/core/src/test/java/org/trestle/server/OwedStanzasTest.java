@@ -6,6 +6,7 @@ import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -16,6 +17,8 @@ import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.FrameType;
 
 /** The stanzas that a resumption has counted while they wait for a bridge, after their session has ended. */
+@Tag("slow")
+@Tag("selection")
 final class OwedStanzasTest extends SmallMemoryCluster {
     private static final String ALICE = "alice@" + TestCluster.DOMAIN;
     private static final Jid BRIDGE = Jid.of("cb1." + TestCluster.DOMAIN);

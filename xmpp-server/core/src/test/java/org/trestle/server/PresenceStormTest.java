@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.Jid;
@@ -16,6 +17,8 @@ import org.trestle.protocol.stanza.Presence;
  * Sessions start, end, replace each other and fail with their node at random. Every recipient of a session's presence
  * must be notified of its end exactly once.
  */
+@Tag("slow")
+@Tag("selection")
 final class PresenceStormTest {
     private static final int ACCOUNTS = 6;
     private static final int STEPS = 150;

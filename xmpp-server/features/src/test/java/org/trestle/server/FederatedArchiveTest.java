@@ -7,6 +7,7 @@ import static org.trestle.server.TestCluster.await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
@@ -18,6 +19,8 @@ import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 
 /** Tests the archiving of conversations with users of remote domains. */
+@Tag("slow")
+@Tag("selection")
 final class FederatedArchiveTest extends ArchiveFixture {
     private static final Jid REMOTE = Jid.of("carol@remote.test/r");
 

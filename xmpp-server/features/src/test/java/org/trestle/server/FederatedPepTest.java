@@ -8,6 +8,7 @@ import static org.trestle.server.PubSubFixture.VALUE;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;
@@ -15,6 +16,8 @@ import org.trestle.server.FederatedNetwork.Site;
 
 /** Tests PEP, vCards and the publish-subscribe service between two federated clusters. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
+@Tag("selection")
 final class FederatedPepTest {
     private FederatedNetwork network;
     private Site a;

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,8 @@ import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
 
 /** Tests the storage and the access rules of PEP nodes (XEP-0163, XEP-0222, XEP-0223). */
+@Tag("slow")
+@Tag("selection")
 final class PepTest extends PubSubFixture {
     @Test
     void announcesWhatClientsLookFor() throws Exception {

@@ -6,6 +6,7 @@ import static org.trestle.server.RoomClients.ROOM;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.store.RoomArchive;
@@ -16,6 +17,8 @@ import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 
 /** Tests the archives of rooms, which are in the store. */
+@Tag("slow")
+@Tag("selection")
 final class StoredRoomArchiveTest extends RoomFixture {
     private String found(String query) throws Exception {
         List<Stanza> all = archive(dave, ROOM, query);

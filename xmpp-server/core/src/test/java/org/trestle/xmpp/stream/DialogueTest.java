@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,6 +17,8 @@ import org.trestle.net.ServerTls;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** Plays every dialogue of {@code src/test/dialogues/stream}: once in whole lines, and once byte by byte. */
+@Tag("slow")
+@Tag("selection")
 final class DialogueTest {
     private static final Path DIRECTORY = Path.of("src/test/dialogues/stream");
     private static final TestCertificate CERTIFICATE = TestCertificate.create();
