@@ -263,7 +263,7 @@ public final class ConnectorService implements AutoCloseable {
             Promise<Boolean> finished = loop.newPromise();
             loop.execute(() -> {
                 List<LocalStream> open = List.copyOf(streams);
-                open.forEach(stream -> stream.end("system-shutdown", "the connector is stopping"));
+                open.forEach(stream -> stream.endGracefully("system-shutdown", "the connector is stopping"));
                 CompletableFuture.allOf(open.stream()
                                 .map(stream -> stream.finished().toCompletableFuture())
                                 .toArray(CompletableFuture<?>[]::new))

@@ -62,6 +62,9 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     /** How long a program that is being replaced may take to work off its input. */
     private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(1);
 
+    /** How long a working program may take to notice the end of its stream. */
+    private static final Duration LAST_STANZAS_TIMEOUT = Duration.ofSeconds(1);
+
     /** The input that is read although the link is full. A program that exits loses what is still in its own socket. */
     private static final int MAX_READ_AHEAD_BYTES = 2 << 20;
 
@@ -77,6 +80,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private boolean waiting;
     private boolean parsing;
     private boolean ended;
+    private boolean readsLastStanzas;
     private boolean isYielding;
     private boolean withholdsStanzas;
 
@@ -216,7 +220,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     }
 
     private void endForSuccessor() {
-        end("connection-timeout", "another instance is taking over; connect again as its standby");
+        endGracefully("connection-timeout", "another instance is taking over; connect again as its standby");
     }
 
     /** While this is on, the cluster keeps the stanzas, so the next stream or instance can still get them. */
@@ -308,9 +312,13 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         }
     }
 
+    private boolean isInputOpen() {
+        return !ended || readsLastStanzas;
+    }
+
     @Override
     protected final void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
-        if (!ended) {
+        if (isInputOpen()) {
             tokenizer.append(bytes);
             parse();
         }
@@ -341,14 +349,14 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         long room = waiting || link == null || monitor == null
                 ? XmlLimits.BEFORE_AUTHENTICATION.maxBytes()
                 : Math.min(MAX_READ_AHEAD_BYTES, maxBacklogBytes.getAsInt() - link.backlogBytes());
-        channel().config().setAutoRead(ended || tokenizer.buffered() < room || (!waiting && acceptsStanzas()));
+        channel().config().setAutoRead(!isInputOpen() || tokenizer.buffered() < room || (!waiting && acceptsStanzas()));
     }
 
     private void handleInput(BooleanSupplier hasRoom) {
         if (!parsing) {
             parsing = true;
             try {
-                while (!ended && !waiting && hasRoom.getAsBoolean() && handleNext()) {}
+                while (isInputOpen() && !waiting && hasRoom.getAsBoolean() && handleNext()) {}
             } finally {
                 parsing = false;
             }
@@ -403,9 +411,40 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         close(new StreamFailure(condition, text), !mayReconnect());
     }
 
+    /**
+     * Like {@link #end}, but also delivers the stanzas that a working program sends until it has read the error, as section 4.4 of
+     * RFC 6120 requires.
+     */
+    final void endGracefully(String condition, String text) {
+        forwardRemainingInput();
+        if (ended) {
+            return;
+        }
+        if (link != null
+                && !link.status().isStandby()
+                && monitor != null
+                && monitor.state() != ProgramState.UNRESPONSIVE) {
+            readsLastStanzas = true;
+            link.holdOpen(true);
+            channel()
+                    .eventLoop()
+                    .schedule(() -> end(condition, text), LAST_STANZAS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        }
+        close(new StreamFailure(condition, text), !mayReconnect());
+    }
+
+    private void stopReadingLastStanzas() {
+        if (readsLastStanzas) {
+            readsLastStanzas = false;
+            closeAfterFlush();
+            Objects.requireNonNull(link).holdOpen(false);
+        }
+    }
+
     /** @param failure null if the program has ended its stream */
     private void close(@Nullable StreamFailure failure, boolean forGood) {
         if (ended) {
+            stopReadingLastStanzas();
             return;
         }
         StreamFailure sent = failure == null ? null : failure.withRfc3920Condition();
@@ -426,6 +465,12 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         }
         write(error + "</stream:stream>");
         ended = true;
+        if (!readsLastStanzas) {
+            closeAfterFlush();
+        }
+    }
+
+    private void closeAfterFlush() {
         channel().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         Future<?> timeout = channel()
                 .eventLoop()
@@ -449,8 +494,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     @Override
     public final void channelInactive(ChannelHandlerContext context) {
-
         forwardRemainingInput();
+        stopReadingLastStanzas();
         if (!ended) {
             onProgramLeft();
             finishLink(!mayReconnect(), "the program closed its connection");

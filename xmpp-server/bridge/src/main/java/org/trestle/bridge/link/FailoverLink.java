@@ -154,6 +154,7 @@ public abstract class FailoverLink {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private State state = State.OPEN;
     private boolean endsStream;
+    private boolean isHeldOpen;
     private String endReason = "";
     private @Nullable NodeConnection sending;
     private Timers.@Nullable Timer nextTick;
@@ -315,8 +316,14 @@ public abstract class FailoverLink {
         return closed;
     }
 
+    /** While this is on, a finishing link does not close, because its sender may have more stanzas. */
+    public final void holdOpen(boolean on) {
+        isHeldOpen = on;
+        closeIfFinished();
+    }
+
     private void closeIfFinished() {
-        if (state == State.FINISHING && output.isEmpty()) {
+        if (state == State.FINISHING && output.isEmpty() && !isHeldOpen) {
             closeConnections();
         }
     }

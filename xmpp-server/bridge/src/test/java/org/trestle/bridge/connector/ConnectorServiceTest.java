@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,6 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.bridge.link.StreamFailure;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.PingHabit;
@@ -163,6 +167,62 @@ final class ConnectorServiceTest {
         connector.reload(config(""));
         readUntil(second.program(), "not-authorized");
         first.assertConnected();
+    }
+
+    /** A program cannot know that its stream has ended until it reads that, and may then close it in any way or not at all. */
+    @ParameterizedTest
+    @CsvSource({
+        "switch, closes its stream",
+        "switch, closes its socket",
+        "switch, does nothing",
+        "stop, closes its stream",
+        "stop, closes its socket",
+        "stop, does nothing"
+    })
+    void aStanzaThatCrossesTheEndOfItsStreamIsDelivered(String cause, String habit) throws Exception {
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
+        if (cause.equals("switch")) {
+            write(bridge.atNode(), ConnectorProtocol.YIELD.toString());
+        } else {
+            stopped = CompletableFuture.runAsync(connector::close);
+            connector = null;
+        }
+        CompletableFuture<String> received = CompletableFuture.supplyAsync(
+                () -> acknowledgeUntilClosed(bridge.atNode()), task -> new Thread(task).start());
+
+        readUntil(bridge.program(), "</stream:stream>");
+        write(bridge.program(), "<message from='cb1.example.com' to='bob@example.com' id='crossing'/>");
+        if (habit.equals("closes its stream")) {
+            write(bridge.program(), "</stream:stream>");
+        } else if (habit.equals("closes its socket")) {
+            bridge.program().shutdownOutput();
+        }
+
+        assertEquals(-1, bridge.program().getInputStream().read());
+        String atNode = received.get();
+        assertTrue(atNode.contains("id='crossing'"), atNode);
+        assertFalse(atNode.contains("</stream:stream>"), "the cluster would return the stanzas for the successor");
+        stopped.get();
+    }
+
+    /** Answers the link's requests for acknowledgements, and returns all that the link has sent. */
+    private static String acknowledgeUntilClosed(Socket atNode) {
+        StringBuilder text = new StringBuilder();
+        Matcher request = Pattern.compile("id='(sequence-\\d+)'").matcher(text);
+        try (atNode) {
+            atNode.setSoTimeout(TIMEOUT_MILLIS);
+            int answered = 0;
+            for (int next; (next = atNode.getInputStream().read()) >= 0; ) {
+                if (request.reset(text.append((char) next)).find(answered)) {
+                    answered = request.end();
+                    write(atNode, "<iq type='result' id='" + request.group(1) + "'/>");
+                }
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        return text.toString();
     }
 
     /** Answers the link's next handshake as a node that does not grant the lease, and returns the readiness that it has stated. */
