@@ -413,7 +413,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /**
      * Like {@link #end}, but also delivers the stanzas that a working program sends until it has read the error, as section 4.4 of
-     * RFC 6120 requires.
+     * RFC 6120 describes.
      */
     final void endGracefully(String condition, String text) {
         forwardRemainingInput();
