@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,8 @@ import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.runtime.shell.ConsoleServer;
 
 /** Scripts wait for READY in the log and then run their first command immediately. */
+@Tag("slow")
+@Tag("selection")
 final class ReadyTest {
     @Test
     void theConsoleListensWhenReadyIsLogged(@TempDir Path place) throws Exception {

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
@@ -23,6 +24,8 @@ import org.trestle.cluster.sim.LocalTables;
  * Fuzzes the messages of a client without an account, from the corpus or, with {@code JAZZER_FUZZ=1}, with new input.
  * The first byte selects the mechanism, and a line break separates messages.
  */
+@Tag("slow")
+@Tag("selection")
 final class SaslFuzzTest {
     private static final LoginFailureRateLimit MANY = new LoginFailureRateLimit(1_000_000_000, Duration.ofSeconds(1));
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes a client's two messages, from the corpus or, with {@code JAZZER_FUZZ=1}, with new input. */
+@Tag("slow")
+@Tag("selection")
 final class ScramFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

@@ -55,7 +55,7 @@ final class FailureIT {
     @BeforeAll
     @Timeout(400)
     void form() throws IOException {
-        cluster = ProcessCluster.onLoopback().withDefaultTimeouts();
+        cluster = ProcessCluster.onLoopback().withDefaultTimeouts().withCheapJavaUnlessShipped();
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");

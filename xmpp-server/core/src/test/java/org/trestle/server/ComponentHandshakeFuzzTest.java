@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -23,6 +24,8 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
  * with {@code JAZZER_FUZZ=1}, generated ones. The first byte selects the domain. No input can authenticate, because the
  * handshake is a hash over an unpredictable stream ID.
  */
+@Tag("slow")
+@Tag("selection")
 final class ComponentHandshakeFuzzTest {
     private static final List<String> DOMAINS =
             List.of("cb1.trestle.test", "cb9.trestle.test", "trestle.test", "cb1.other.test", "a.cb1.trestle.test");

@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cases of {@code StreamDrainerTest} that need features. */
+@Tag("slow")
+@Tag("selection")
 final class StreamDrainerWithFeaturesTest extends StreamDrainerFixture {
 
     @Test

@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.trestle.xmpp.stream.HostilePeer.Kind;
 
 /** Fuzzes the input after a component's header. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
+@Tag("slow")
+@Tag("selection")
 final class HandshakeFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

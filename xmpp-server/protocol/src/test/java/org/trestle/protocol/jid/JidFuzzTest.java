@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the JID parser. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
+@Tag("slow")
+@Tag("selection")
 final class JidFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

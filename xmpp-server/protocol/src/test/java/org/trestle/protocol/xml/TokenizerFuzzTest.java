@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** Fuzzes the tokenizer. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
+@Tag("slow")
+@Tag("selection")
 final class TokenizerFuzzTest {
     private static final XmlLimits LOW = new XmlLimits(1024, 3, 8, 40, 8, 16);
 
