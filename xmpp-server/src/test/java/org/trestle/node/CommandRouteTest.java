@@ -42,12 +42,15 @@ import org.trestle.runtime.console.RecordingTerminal;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.CommandLineInvocation;
+import org.trestle.testing.RefusingPort;
 
 /** Tests commands over HTTP against an in-process node. */
 @Timeout(120)
 @Tag("slow")
 @Tag("selection")
 final class CommandRouteTest {
+    private static final String UNREACHABLE = "127.0.0.1:" + RefusingPort.shared();
+
     private final WebCommandExecutor executor = new WebCommandExecutor(1);
     private final CountDownLatch slow = new CountDownLatch(1);
     private final CountDownLatch begun = new CountDownLatch(1);
@@ -293,9 +296,9 @@ final class CommandRouteTest {
                 "room",
                 "team@conference.example.com",
                 "url",
-                "https://127.0.0.1:1/bucket",
+                "https://" + UNREACHABLE + "/bucket",
                 "address",
-                "127.0.0.1:1",
+                UNREACHABLE,
                 "attribute",
                 "CN:example.com");
         post("xmpp/user/add", "{\"jid\":\"bob\",\"password\":\"secret\"}");
@@ -329,7 +332,7 @@ final class CommandRouteTest {
     @Test
     void settingsChangeWithoutRepeatingTheirSecretsAndFiles() throws Exception {
         post("pki/selfsigned", "{\"basename\":\"ca\",\"attribute\":[\"CN:example.com\"]}");
-        String provider = "force=true&issuer=https://127.0.0.1:1&client-id=trestle";
+        String provider = "force=true&issuer=https://" + UNREACHABLE + "&client-id=trestle";
         assertRefused(
                 400, "\"secret\" is missing", server.post("/api/v2/xmpp/oidc/set", provider, TestAdminAccounts.ADMIN));
         for (String form : List.of(
@@ -346,7 +349,7 @@ final class CommandRouteTest {
                 "give the access key",
                 server.post(
                         "/api/v2/backup/schedule/set",
-                        "destination=https://127.0.0.1:1/bucket&password=a+long+passphrase&bundle="
+                        "destination=https://" + UNREACHABLE + "/bucket&password=a+long+passphrase&bundle="
                                 + encodedFile("ca.crt"),
                         TestAdminAccounts.ADMIN));
     }

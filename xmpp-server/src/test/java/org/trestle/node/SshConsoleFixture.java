@@ -37,6 +37,9 @@ import org.trestle.runtime.pki.PkiDirectory;
 
 /** The SSH console of an in-process node, together with a client. */
 final class SshConsoleFixture implements AutoCloseable {
+    /** Enough for four nodes with four ports each. */
+    private static final int CONSECUTIVE_PORTS = 16;
+
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     final TestAdminAccounts adminAccounts = new TestAdminAccounts();
@@ -86,14 +89,17 @@ final class SshConsoleFixture implements AutoCloseable {
     }
 
     /**
-     * Returns a free port below the ephemeral range, so that an outgoing connection cannot take it before the service
-     * binds it.
+     * Returns the first of {@link #CONSECUTIVE_PORTS} free ports. They are below the ephemeral range, so that an
+     * outgoing connection cannot take one before the service binds it.
      */
     static int freePort() throws IOException {
         for (int attempt = 0; ; attempt++) {
             int port = ThreadLocalRandom.current().nextInt(20_000, 30_000);
-            try (ServerSocket any = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return any.getLocalPort();
+            try {
+                for (int i = 0; i < CONSECUTIVE_PORTS; i++) {
+                    new ServerSocket(port + i, 1, InetAddress.getLoopbackAddress()).close();
+                }
+                return port;
             } catch (IOException taken) {
                 if (attempt == 20) {
                     throw taken;

@@ -14,10 +14,10 @@ import io.netty.channel.nio.NioIoHandler;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.NoRouteToHostException;
-import java.net.ServerSocket;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.RefusingPort;
 
 final class ConnectionRefusalDetectorTest {
 
@@ -44,10 +44,6 @@ final class ConnectionRefusalDetectorTest {
 
     @Test
     void recognizesTheExceptionsOfBothEventLoopTypes() throws Exception {
-        int closed;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            closed = socket.getLocalPort();
-        }
         for (IoHandlerFactory loops : List.of(EpollIoHandler.newFactory(), NioIoHandler.newFactory())) {
             MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(1, loops);
             try {
@@ -55,7 +51,7 @@ final class ConnectionRefusalDetectorTest {
                         .group(group)
                         .channel(PeerLinkDependencies.socketType(group))
                         .handler(new ChannelInboundHandlerAdapter())
-                        .connect(InetAddress.getLoopbackAddress(), closed)
+                        .connect(InetAddress.getLoopbackAddress(), RefusingPort.shared())
                         .await()
                         .cause();
                 assertTrue(ConnectionRefusalDetector.is(failure), String.valueOf(failure));

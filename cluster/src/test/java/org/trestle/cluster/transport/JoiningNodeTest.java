@@ -47,6 +47,7 @@ import org.trestle.cluster.pki.NodeKey;
 import org.trestle.cluster.pki.StoredInvite;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.PeerException.Kind;
+import org.trestle.testing.RefusingPort;
 
 @Tag("slow")
 final class JoiningNodeTest {
@@ -159,10 +160,7 @@ final class JoiningNodeTest {
 
     @Test
     void reportsRefusalsAndTimeouts() throws Exception {
-        NodeAddress nobody;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            nobody = new NodeAddress("127.0.0.1", socket.getLocalPort());
-        }
+        NodeAddress nobody = new NodeAddress("127.0.0.1", RefusingPort.shared());
         Function<byte[], byte[]> body = binding -> binding;
         assertEquals(
                 Kind.REFUSED,

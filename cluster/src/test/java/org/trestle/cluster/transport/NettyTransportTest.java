@@ -33,6 +33,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.PeerException.Kind;
+import org.trestle.testing.RefusingPort;
 
 @Tag("slow")
 final class NettyTransportTest {
@@ -163,13 +164,9 @@ final class NettyTransportTest {
     @Test
     void reportsARefusedConnectionImmediately() throws Exception {
         NettyTransport a = mesh.open(A);
-        int free;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            free = socket.getLocalPort();
-        }
         CompletableFuture<NodeId> refused = new CompletableFuture<>();
         a.onRefused(refused::complete);
-        a.addresses(Map.of(B, new NodeAddress("127.0.0.1", free)));
+        a.addresses(Map.of(B, new NodeAddress("127.0.0.1", RefusingPort.shared())));
         assertEquals(
                 Kind.REFUSED, failure(a.request(B, "echo", new byte[0], LONG)).kind());
         assertEquals(B, await(refused));

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.sim.SilentHost;
 
 final class OneWayMessagesTest {
     private final Mesh mesh = new Mesh();
@@ -258,9 +259,11 @@ final class OneWayMessagesTest {
         mesh.open(B);
         EventLoop loop = mesh.group.next();
         CompletableFuture<Void> woken = new CompletableFuture<>();
-        a.addresses(Map.of(B, new NodeAddress("192.0.2.1", 9))); // an address that answers nothing
-        loop.execute(() -> a.onWritable(B, () -> woken.complete(null)));
-        a.addresses(Map.of());
-        await(woken);
+        try (SilentHost silent = new SilentHost()) {
+            a.addresses(Map.of(B, new NodeAddress("127.0.0.1", silent.port())));
+            loop.execute(() -> a.onWritable(B, () -> woken.complete(null)));
+            a.addresses(Map.of());
+            await(woken);
+        }
     }
 }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.transport.PeerException.Kind;
+import org.trestle.testing.RefusingPort;
 
 /** Tests reconnect delays and request timeouts with a manual clock. */
 final class RedialTest {
@@ -30,12 +31,6 @@ final class RedialTest {
     @AfterEach
     void close() throws Exception {
         mesh.close();
-    }
-
-    private static int freePort() throws Exception {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 
     private PeerRequestSender link(int port, TransportIdentity identity) {
@@ -58,7 +53,7 @@ final class RedialTest {
 
     @Test
     void backsOffUpToOneSecond() throws Exception {
-        PeerRequestSender link = link(freePort(), mesh.identity(A));
+        PeerRequestSender link = link(RefusingPort.shared(), mesh.identity(A));
         link.loop().execute(link::connect);
         List<Long> pauses = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -72,7 +67,7 @@ final class RedialTest {
 
     @Test
     void connectsImmediatelyForARequest() throws Exception {
-        PeerRequestSender link = link(freePort(), mesh.identity(A));
+        PeerRequestSender link = link(RefusingPort.shared(), mesh.identity(A));
         BlockingQueue<Long> refused = new LinkedBlockingQueue<>();
         link.context().refusedListeners.add(node -> refused.add(time.nanos()));
         link.loop().execute(link::connect);

@@ -56,6 +56,8 @@ final class FailureIT {
     @Timeout(400)
     void form() throws IOException {
         cluster = ProcessCluster.onLoopback().withDefaultTimeouts().withCheapJavaUnlessShipped();
+        // A relay resolves its public names, and must not depend on the host's name server.
+        cluster.nodes().forEach(node -> node.java("-Djdk.net.hosts.file=/etc/hosts"));
         cluster.form();
         cluster.addUser("alice", "alice's password");
         cluster.addUser("bob", "bob's password");

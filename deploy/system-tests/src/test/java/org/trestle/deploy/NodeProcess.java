@@ -35,7 +35,7 @@ import org.trestle.deploy.bench.sites.SitesBench;
  */
 public final class NodeProcess {
     /** The number of consecutive ports that a node uses. */
-    static final int PORTS = 6;
+    static final int PORTS = 7;
 
     /** A command prefix that restores the handling of SIGHUP, which a process would inherit as ignored under nohup. */
     static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
@@ -73,7 +73,7 @@ public final class NodeProcess {
     private volatile boolean listensOnAllAddresses;
     private volatile Consumer<String> listener = line -> {};
 
-    /** @param base the client port, which is followed by the component, cluster, TURN, TURN TLS and shared ports */
+    /** @param base the client port, which is followed by the component, cluster, TURN, TURN TLS, shared and web ports */
     NodeProcess(Path directory, String name, String address, int base, List<String> wrapper) {
         this.directory = directory;
         this.name = name;
@@ -193,13 +193,15 @@ public final class NodeProcess {
     void start() throws IOException {
         Files.createDirectories(directory);
         Path config = directory.resolveSibling(name + ".conf");
+        // A node in a network namespace has the default port to itself, and the first release lacks the option.
+        boolean avoidsDefaultWebPort = address.startsWith("127.") && distribution.equals(DISTRIBUTION);
         Files.writeString(
                 config,
                 """
                 trestle {
                   data = "%s"
                   node.name = %s
-                  listen { %sclient = %d, component = %d, cluster = %d, shared = %d }
+                  listen { %sclient = %d, component = %d, cluster = %d, shared = %d%s }
                   turn { port = %d, tls-port = %d, peers.loopback = true }
                   components.plain-networks = ["127.0.0.0/8", "10.0.0.0/8"]
                   %s
@@ -213,6 +215,7 @@ public final class NodeProcess {
                                         componentPort(),
                                         clusterPort(),
                                         sharedPort(),
+                                        avoidsDefaultWebPort ? ", web = " + (base + 6) : "",
                                         turnPort(),
                                         turnPort() + 1,
                                         timeouts,

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.testing.RefusingPort;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
@@ -50,9 +51,7 @@ final class IcmpTest {
         client.allocate(TurnClient.UDP_PEERS);
         open = new DatagramSocket(0, TestRelay.LOOPBACK);
         open.setSoTimeout(ClientConnection.SECONDS * 1000);
-        try (DatagramSocket gone = new DatagramSocket(0, TestRelay.LOOPBACK)) {
-            closed = TransportAddress.of((InetSocketAddress) gone.getLocalSocketAddress());
-        }
+        closed = TransportAddress.of(TestRelay.LOOPBACK, RefusingPort.shared());
     }
 
     @AfterEach

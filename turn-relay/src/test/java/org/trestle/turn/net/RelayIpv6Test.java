@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.testing.RefusingPort;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
@@ -77,11 +78,9 @@ final class RelayIpv6Test {
     @Test
     void closedPeerPortIsReportedToTheClient() throws Exception {
         assumeTrue(IcmpErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
-        TransportAddress closed;
-        try (DatagramSocket gone = new DatagramSocket(0, loopback)) {
-            closed = TransportAddress.of((InetSocketAddress) gone.getLocalSocketAddress());
-        }
-        try (ClientConnection link = ClientConnection.udp(relay.udp)) {
+        try (RefusingPort peer = RefusingPort.open(loopback);
+                ClientConnection link = ClientConnection.udp(relay.udp)) {
+            TransportAddress closed = TransportAddress.of(peer.address());
             TurnClient client = ipv6Client(link);
             client.permit(closed);
             ByteBuf out = Unpooled.buffer();

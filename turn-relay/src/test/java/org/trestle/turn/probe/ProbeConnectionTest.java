@@ -10,13 +10,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.RefusingPort;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMethod;
@@ -56,10 +56,7 @@ final class ProbeConnectionTest {
 
     @Test
     void closedPortIsDescribedInTheMessage() throws IOException {
-        int port;
-        try (DatagramSocket free = new DatagramSocket(0, LOOPBACK)) {
-            port = free.getLocalPort();
-        }
+        int port = RefusingPort.shared();
         ProbeClient.ProbeFailedException stopped = assertThrows(ProbeClient.ProbeFailedException.class, () -> {
             try (ProbeClient client = new ProbeClient(
                     target(port, Protocol.UDP), new ProbeLogin("probe", "secret"), new SecureRandom(), 1)) {

@@ -63,7 +63,7 @@ public final class LoopbackRelay implements AutoCloseable {
     }
 
     /** Returns a port that is free for both UDP and TCP. */
-    static int freePort() throws Exception {
+    public static int freePort() throws Exception {
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         while (true) {
             try (DatagramSocket datagrams = new DatagramSocket(0, loopback);

@@ -3,13 +3,11 @@ package org.trestle.feature.turn.external;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.trestle.runtime.relay.RelayAddressTracker;
-import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.AllocationProbe.Result;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
@@ -25,7 +23,11 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
     /** The maximum number of addresses probed for one name. */
     private static final int MAX_ADDRESSES = 8;
 
-    private static final SecureRandom RANDOM = new SecureRandom();
+    /** Tries to allocate on one endpoint of a server. */
+    @FunctionalInterface
+    public interface Probe {
+        Result run(ProbeTarget target, ProbeLogin login);
+    }
 
     /** The status values of Cisco Meeting Server's API. */
     public enum Status {
@@ -54,7 +56,8 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
     /**
      * Tries to allocate on each address of the server, over UDP or TCP, whichever answers. Blocks for a few seconds.
      */
-    static ExternalTurnServerStatus of(ExternalTurnServer relay, RelayAddressTracker.Resolver names, Instant now) {
+    static ExternalTurnServerStatus of(
+            ExternalTurnServer relay, RelayAddressTracker.Resolver names, Probe probe, Instant now) {
         String name = relay.serverHost();
         InetAddress[] addresses;
         try {
@@ -69,12 +72,11 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
         ProbeLogin shown =
                 login == null ? new ProbeLogin("nobody", "none") : new ProbeLogin(login.username(), login.password());
         List<Host> hosts = new ArrayList<>();
-        Arrays.stream(addresses).limit(MAX_ADDRESSES).forEach(address -> hosts.add(host(relay, address, shown)));
+        Arrays.stream(addresses).limit(MAX_ADDRESSES).forEach(address -> hosts.add(host(relay, address, probe, shown)));
         return new ExternalTurnServerStatus(status(hosts), hosts);
     }
 
-    private static Host host(ExternalTurnServer relay, InetAddress address, ProbeLogin login) {
-        AllocationProbe probe = new AllocationProbe(RANDOM);
+    private static Host host(ExternalTurnServer relay, InetAddress address, Probe probe, ProbeLogin login) {
         List<Host> tried = new ArrayList<>();
         for (Protocol transport : relay.transports()) {
             int port = transport == Protocol.UDP ? relay.udpPort() : relay.tcpPort();

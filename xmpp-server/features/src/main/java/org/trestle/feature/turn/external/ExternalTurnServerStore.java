@@ -1,6 +1,7 @@
 package org.trestle.feature.turn.external;
 
 import java.net.InetAddress;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -24,6 +25,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.runtime.relay.RelayAddressTracker;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.turn.probe.AllocationProbe;
 
 /**
  * Stores the external TURN servers that operators have configured, replicated to all nodes. Stages fail with
@@ -39,6 +41,7 @@ public final class ExternalTurnServerStore {
 
     private final Tables tables;
     private final RelayAddressTracker.Resolver names;
+    private final ExternalTurnServerStatus.Probe probe;
     private final AtomicLong changes = new AtomicLong();
     private volatile CachedServers read = new CachedServers(-1, List.of());
 
@@ -56,8 +59,14 @@ public final class ExternalTurnServerStore {
 
     /** @param names resolves the servers' host names */
     public ExternalTurnServerStore(Tables tables, RelayAddressTracker.Resolver names) {
+        this(tables, names, new AllocationProbe(new SecureRandom())::run);
+    }
+
+    public ExternalTurnServerStore(
+            Tables tables, RelayAddressTracker.Resolver names, ExternalTurnServerStatus.Probe probe) {
         this.tables = tables;
         this.names = names;
+        this.probe = probe;
         tables.watch(TABLE, (before, after) -> changes.incrementAndGet());
     }
 
@@ -91,7 +100,7 @@ public final class ExternalTurnServerStore {
 
     /** Probes whether the server is usable from this node. Blocks for a few seconds. */
     public ExternalTurnServerStatus condition(ExternalTurnServer relay, Instant now) {
-        return ExternalTurnServerStatus.of(relay, names, now);
+        return ExternalTurnServerStatus.of(relay, names, probe, now);
     }
 
     public CompletionStage<ExternalTurnServer> add(Map<Field, String> values) {

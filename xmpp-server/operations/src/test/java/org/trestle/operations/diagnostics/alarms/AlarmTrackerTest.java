@@ -3,6 +3,7 @@ package org.trestle.operations.diagnostics.alarms;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -31,7 +32,11 @@ import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.relay.LoopbackRelay;
+import org.trestle.testing.RefusingPort;
 import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.probe.AllocationProbe;
+import org.trestle.turn.probe.ProbeTarget;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
@@ -124,7 +129,17 @@ final class AlarmTrackerTest implements Timers {
 
     @Test
     void unusableExternalRelayRaisesAlarm(@TempDir Path data) throws Exception {
-        ExternalTurnServerStore relays = new ExternalTurnServerStore(new LocalTables());
+        // The UDP port of an external server is not configurable, and this host may run a relay on it.
+        InetSocketAddress refusing = new InetSocketAddress("127.0.0.1", RefusingPort.shared());
+        ExternalTurnServerStore relays = new ExternalTurnServerStore(
+                new LocalTables(),
+                InetAddress::getAllByName,
+                (target, login) -> new AllocationProbe(new SecureRandom())
+                        .run(
+                                target.protocol() == Protocol.UDP
+                                        ? new ProbeTarget("127.0.0.1", refusing, Protocol.UDP)
+                                        : target,
+                                login));
         try (ExternalTurnAlarms source = new ExternalTurnAlarms(relays, this)) {
             ExternalTurnServer relay;
             try (LoopbackRelay running = new LoopbackRelay(data)) {
@@ -140,6 +155,7 @@ final class AlarmTrackerTest implements Timers {
                 source.check();
                 assertEquals("[turnCredentialsRefused authenticationFailure]", types(source));
             }
+            relays.change(relay.id(), Map.of(Field.TCP_PORT, Integer.toString(refusing.getPort())));
             source.check();
             assertEquals("[turnServerUnavailable connectFailure]", types(source));
             assertEquals(relay.id(), source.now().get(0).about());

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.testing.RefusingPort;
 
 @Tag("slow")
 @Tag("selection")
@@ -21,10 +22,7 @@ final class TcpConnectProbeTest {
 
     @Test
     void reportsWhyAConnectionFails() throws IOException {
-        InetSocketAddress closed;
-        try (ServerSocket gone = new ServerSocket(0, 1, HERE)) {
-            closed = (InetSocketAddress) gone.getLocalSocketAddress();
-        }
+        InetSocketAddress closed = new InetSocketAddress(HERE, RefusingPort.shared());
         try (ServerSocket open = new ServerSocket(0, 9, HERE);
                 ServerSocket full = new ServerSocket(0, 1, HERE)) {
             InetSocketAddress silent = (InetSocketAddress) full.getLocalSocketAddress();

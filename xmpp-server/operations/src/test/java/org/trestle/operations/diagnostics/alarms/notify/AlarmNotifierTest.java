@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
+import org.trestle.testing.RefusingPort;
 
 /** Tests notifications against local mail and HTTP servers. */
 final class AlarmNotifierTest {
@@ -102,7 +103,7 @@ final class AlarmNotifierTest {
         NotificationChannel gone = new WebhookChannel(
                 Instant::now,
                 new NotificationConfig.Webhook(
-                        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/hook"), null, null));
+                        URI.create("http://127.0.0.1:" + RefusingPort.shared() + "/hook"), null, null));
         assertTrue(assertThrows(IOException.class, () -> gone.send(notice(1)))
                 .getMessage()
                 .startsWith("cannot connect to 127.0.0.1:"));

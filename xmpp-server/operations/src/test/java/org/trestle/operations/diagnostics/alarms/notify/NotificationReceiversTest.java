@@ -27,6 +27,7 @@ import org.trestle.net.outbound.WebhookUrl;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Webhook;
+import org.trestle.testing.RefusingPort;
 
 /** Tests mail servers and webhook receivers that refuse recipients, check the greeting or require a password. */
 @Timeout(60)
@@ -119,8 +120,10 @@ final class NotificationReceiversTest {
         } finally {
             server.stop(0);
         }
+        NotificationChannel unreachable = webhook("http://pager:plum@127.0.0.1:" + RefusingPort.shared() + "/hook");
         String shown = right.name()
-                + assertThrows(IOException.class, () -> right.send(NOTICE)).getMessage();
+                + assertThrows(IOException.class, () -> unreachable.send(NOTICE))
+                        .getMessage();
         assertFalse(shown.contains("plum"), shown);
     }
 
