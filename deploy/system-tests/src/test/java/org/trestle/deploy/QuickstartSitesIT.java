@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -31,7 +32,8 @@ final class QuickstartSitesIT {
     void linkDistribution() throws IOException {
         Path target = Files.createDirectories(root.resolve("deploy/target"));
         Files.createSymbolicLink(target.resolve("trestle"), NodeProcess.DISTRIBUTION);
-        Files.createFile(target.resolve("build.properties"));
+        Files.setLastModifiedTime(Files.createFile(target.resolve("build.properties")), FileTime.fromMillis(0));
+        Files.createFile(target.resolve("trestle_1_all.deb"));
         Files.copy(Path.of("quickstart"), root.resolve("deploy/quickstart"), StandardCopyOption.COPY_ATTRIBUTES);
     }
 
@@ -58,6 +60,7 @@ final class QuickstartSitesIT {
         assertContains("(alice|bob) resumed at ", timeline);
         assertContains("behind a connector: never disconnected; all \\d+ messages", timeline);
         assertContains("new logins instead of session resumptions: 0; room departure notifications: 0", timeline);
+        assertContains("Still running: bridge, bridge2, edge, node1, node2, node3, node4, node5\n", timeline);
     }
 
     private static void assertContains(String regex, String output) {
