@@ -378,6 +378,10 @@ public final class TestCluster implements AutoCloseable {
             return peer.attach(this, "secret-of-" + name);
         }
 
+        public ServerInternals internals() {
+            return new ServerInternals(core);
+        }
+
         public Priority priorityOf(Jid address) {
             return core.sessions().priorityOf(address);
         }

@@ -194,7 +194,7 @@ final class AccountArchiveTest extends ArchiveFixture {
     @Test
     void anOfflineCopyHasTheArchiveIdAndIsReportedOnce() throws Exception {
         List<String> reported = new CopyOnWriteArrayList<>();
-        cluster.nodes.forEach(node -> node.core
+        cluster.nodes.forEach(node -> node.internals()
                 .features()
                 .storedMessages()
                 .listen((account, message, offline) -> reported.add(account + " " + offline)));
@@ -239,7 +239,7 @@ final class AccountArchiveTest extends ArchiveFixture {
 
         Peer again = cluster.node(2).client("bob", "b");
         if (bind2) {
-            await(cluster.node(2).core.features().storedMessages().startArchiveSync(BareJid.of(BOB)));
+            await(cluster.node(2).internals().features().storedMessages().startArchiveSync(BareJid.of(BOB)));
         } else {
             assertEquals("a", found(again, page("<max>1</max>")));
         }
@@ -295,7 +295,7 @@ final class AccountArchiveTest extends ArchiveFixture {
         alice.expectNothing();
         assertEquals(200, cluster.node(2).tables.size(OFFLINE));
         Element metadata =
-                await(cluster.node(2).core.features().storedMessages().startArchiveSync(BareJid.of(BOB)));
+                await(cluster.node(2).internals().features().storedMessages().startArchiveSync(BareJid.of(BOB)));
         assertNotNull(metadata.child("end", MAM));
         assertEquals(0, cluster.node(2).tables.size(OFFLINE));
 

@@ -105,11 +105,11 @@ final class AnonymousTest {
                 .get(20, TimeUnit.SECONDS);
         Peer carol = first.client("carol", "c");
         first.client("bob", "b");
-        assertEquals(2, first.core.guestSessions().size());
-        assertEquals(0, cluster.node(1).core.guestSessions().size());
+        assertEquals(2, first.internals().guestSessionCount());
+        assertEquals(0, cluster.node(1).internals().guestSessionCount());
         carol.closeStream();
         cluster.settle();
-        assertEquals(1, first.core.guestSessions().size());
+        assertEquals(1, first.internals().guestSessionCount());
     }
 
     @Test

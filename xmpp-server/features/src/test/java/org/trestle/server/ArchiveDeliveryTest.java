@@ -151,7 +151,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     @Test
     void aMessageThatIsReplayedAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
         String id = enabled(alice);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
+        cluster.timers.advance(ServerInternals.TICK); // Confirms the delivery of the initial presence.
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");
@@ -226,8 +226,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         alice.expectMessage("2");
         alice.closeStream();
         cluster.node(2).leads = true;
-        cluster.node(2).core.close("XMPP is disabled", false);
-        cluster.node(2).core.closeRouter(false);
+        cluster.node(2).internals().close("XMPP is disabled", false);
+        cluster.node(2).internals().closeRouter(false);
         cluster.settle();
         assertEquals(2, cluster.node(1).tables.size("archive-senders"));
 

@@ -338,7 +338,7 @@ final class ComponentDepartureTest extends PictureFixture {
     @Test
     void aJoinBeyondTheSendersAllowanceIsTrackedWithoutACommit() throws Exception {
         KeyedRateLimiter allowances =
-                cluster.node(0).core.features().requestCosts().allowances();
+                cluster.node(0).internals().features().requestCosts().allowances();
         allowances.charge(alice.endpoint().principal(), allowances.limit().burst());
         int entries = cluster.log().size();
         alice.send(JOIN);
@@ -357,7 +357,7 @@ final class ComponentDepartureTest extends PictureFixture {
         awaitAvailable(bridge, Map.of(bob.jid, "current"));
         Presence late =
                 presence(Presence.Type.AVAILABLE, bridge.jid, "outdated").withFrom(bob.jid);
-        bob.endpoint().runLater(() -> cluster.node(0).core.router().route(late, bob.endpoint()));
+        bob.endpoint().runLater(() -> cluster.node(0).internals().router().route(late, bob.endpoint()));
         awaitAvailable(bridge, Map.of(bob.jid, "outdated"));
         cluster.settle();
         pass(2);

@@ -160,7 +160,7 @@ final class ComponentLossTest {
         Supplier<Integer> finalCount = alice.management()::finalCount;
         assertEquals(1, alice.on(finalCount));
 
-        cluster.node(2).core.close("the node stops", true);
+        cluster.node(2).internals().close("the node stops", true);
         assertEquals(0, alice.on(finalCount));
     }
 

@@ -13,7 +13,7 @@ public final class DeclaredHandlers {
             return network.site(TestCluster.DOMAIN, 1)
                     .cluster
                     .node(0)
-                    .core
+                    .internals()
                     .features()
                     .declaredHandlers();
         }

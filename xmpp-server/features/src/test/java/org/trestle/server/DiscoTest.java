@@ -65,7 +65,7 @@ final class DiscoTest {
     }
 
     private Element caps() {
-        return cluster.node(0).core.clientHost().features(true).stream()
+        return cluster.node(0).internals().clientHost().features(true).stream()
                 .filter(element -> element.is("c", "http://jabber.org/protocol/caps"))
                 .findFirst()
                 .orElseThrow();
@@ -145,10 +145,11 @@ final class DiscoTest {
         assertEquals(node, info.attribute("node"));
         assertEquals(features(asks.get(SERVER, INFO)), features(info));
         asks.refused(Iq.Type.GET, SERVER, node(INFO, caps.attribute("node") + "#x"), Condition.ITEM_NOT_FOUND);
-        assertFalse(cluster.node(0).core.clientHost().features(false).contains(caps), "only after authentication");
+        assertFalse(
+                cluster.node(0).internals().clientHost().features(false).contains(caps), "only after authentication");
         assertEquals(
                 caps,
-                cluster.node(1).core.clientHost().features(true).stream()
+                cluster.node(1).internals().clientHost().features(true).stream()
                         .filter(caps::equals)
                         .findFirst()
                         .orElseThrow(),

@@ -30,7 +30,9 @@ final class EvenReplicasTest extends ArchiveFixture {
     }
 
     private List<Integer> replicaCounts() {
-        return cluster.nodes.stream().map(node -> node.core.replicaCount()).toList();
+        return cluster.nodes.stream()
+                .map(node -> node.internals().replicaCount())
+                .toList();
     }
 
     private NodeId recordedStandby() {

@@ -219,8 +219,8 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
             await(settings.setMode(FederationMode.OPEN));
             for (TestCluster.Node node : cluster.nodes) {
                 // A second core would take the server's sessions for ended ones, and deliver their messages again.
-                node.core.close("a complete server replaces this core", false);
-                node.core.closeRouter(false);
+                node.internals().close("a complete server replaces this core", false);
+                node.internals().closeRouter(false);
                 servers.add(open(node, identity));
                 ports.add(status(servers.size() - 1).listening().get(0).getPort());
             }
@@ -273,7 +273,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
         /** Binds the resource {@code r} of a user, who needs no account for that. */
         Wire client(int node, String user) throws IOException {
-            Wire wire = Wire.authenticated(servers.get(node).clients().get(0), domain, user, "");
+            Wire wire = Wire.authenticated(ServerInternals.clientAddress(servers.get(node)), domain, user, "");
             wire.send(
                             "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>r</resource></bind></iq>")
                     .until("/r</jid>.*</iq>");

@@ -196,7 +196,8 @@ final class FederationFailoverTest {
         TestCluster.Node returning = a.cluster.node(node);
         try (Wire alice = a.client(node, "alice");
                 Wire bob = b.client(2, "bob");
-                Wire moved = Wire.authenticated(a.servers.get(2).clients().get(0), "a.test", "alice", "")) {
+                Wire moved =
+                        Wire.authenticated(ServerInternals.clientAddress(a.servers.get(2)), "a.test", "alice", "")) {
             connectFirstNodes(bob);
             String id = alice.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
                     .until("<enabled[^>]* id=.([^'\"]+)")
@@ -244,7 +245,8 @@ final class FederationFailoverTest {
         try (Wire alice = a.client(1, "alice");
                 Wire carol = a.client(1, "carol");
                 Wire bob = b.client(2, "bob");
-                Wire moved = Wire.authenticated(a.servers.get(2).clients().get(0), "a.test", "alice", "")) {
+                Wire moved =
+                        Wire.authenticated(ServerInternals.clientAddress(a.servers.get(2)), "a.test", "alice", "")) {
             connectFirstNodes(bob);
             String id = alice.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
                     .until("<enabled[^>]* id=.([^'\"]+)")

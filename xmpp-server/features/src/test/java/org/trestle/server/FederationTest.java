@@ -116,7 +116,9 @@ final class FederationTest {
 
     private void passOnLate(Presence.Type type) {
         Presence late = Presence.of(type, Jid.of("ines9@a.test/r"), Jid.of("omar9@b.test"));
-        a.cluster.loop().execute(() -> a.servers.get(2).core().router().route(late, null));
+        a.cluster
+                .loop()
+                .execute(() -> ServerInternals.of(a.servers.get(2)).router().route(late, null));
     }
 
     private void createAccount(String name) throws Exception {
@@ -293,7 +295,8 @@ final class FederationTest {
 
     @Test
     void callBridgesDoNotFederate() throws Exception {
-        try (Wire bridge = Wire.component(a.servers.get(0).components().get(0), "cb1", "secret-of-cb1", "a.test")) {
+        try (Wire bridge =
+                Wire.component(ServerInternals.componentAddress(a.servers.get(0)), "cb1", "secret-of-cb1", "a.test")) {
             bridge.until("<handshake/>");
             bridge.send(chat("bob@b.test", 1)).until("<remote-server-not-found");
             assertFalse(a.federation(0).isFederated("cb1.a.test"));

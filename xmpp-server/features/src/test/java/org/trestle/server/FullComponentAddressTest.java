@@ -108,7 +108,7 @@ final class FullComponentAddressTest {
                 .expect();
         assertDone(pong);
         assertEquals(Jid.of(TestCluster.DOMAIN), pong.from());
-        cluster.node(0).core.requests().ask(DomainJid.of(address), Element.parse(PING));
+        cluster.node(0).internals().askComponent(DomainJid.of(address), Element.parse(PING));
         assertEquals(Jid.of(TestCluster.DOMAIN), gateway.expect().from());
         await(components.gateways().update(address, old -> old.with(List.of(GatewayPrivilege.ROSTER), true)));
         reads(gateway, "urn:xmpp:privilege:2");

@@ -137,7 +137,8 @@ final class GatewayTest extends ArchiveFixture {
         assertEquals(items.size() - 1, items.indexOf(SMS));
 
         assertEquals(
-                List.of(DomainJid.of("cb1.trestle.test")), cluster.node(2).core.activeLocalCallBridges());
+                List.of(DomainJid.of("cb1.trestle.test")),
+                cluster.node(2).internals().activeLocalCallBridges());
         for (String request : List.of("host", "report", "moderate")) {
             assertRefused(
                     Condition.FORBIDDEN,
@@ -162,7 +163,7 @@ final class GatewayTest extends ArchiveFixture {
         cluster.settle();
         Peer after = cluster.node(1).component("cb1");
         cluster.settle();
-        assertEquals(List.of(), cluster.node(1).core.activeLocalCallBridges());
+        assertEquals(List.of(), cluster.node(1).internals().activeLocalCallBridges());
 
         await(gateways.convertToCallBridge("cb1"));
         assertNotNull(after.ended());
@@ -322,7 +323,8 @@ final class GatewayTest extends ArchiveFixture {
             FederatedNetwork.Site other = network.site("b.test", 1);
             GatewayStore store = home.cluster.node(0).callBridges.gateways();
             await(store.add("sms", Secret.of("secret-of-sms")));
-            try (Wire sms = Wire.component(home.servers.get(0).components().get(0), "sms", "secret-of-sms");
+            try (Wire sms = Wire.component(
+                            ServerInternals.componentAddress(home.servers.get(0)), "sms", "secret-of-sms");
                     Wire ben = other.available(0, "ben")) {
                 sms.until("<handshake");
                 String greeting =

@@ -420,7 +420,7 @@ final class JournalReplayTest extends ArchiveFixture {
 
     private String resumable() throws Exception {
         String id = enabled(alice);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK); // Confirms the delivery of the initial presence.
+        cluster.timers.advance(ServerInternals.TICK); // Confirms the delivery of the initial presence.
         return id;
     }
 

@@ -142,7 +142,7 @@ final class MissedContactChangesTest extends PictureFixture {
         Jid rita = Jid.of("rita@remote.test/r");
         cluster.loop()
                 .execute(() -> cluster.node(1)
-                        .core
+                        .internals()
                         .router()
                         .route(
                                 presence(Presence.Type.AVAILABLE, alice.jid, "abroad")
@@ -157,7 +157,7 @@ final class MissedContactChangesTest extends PictureFixture {
     void aLateCopyOfABroadcastIsCorrected(Presence.Type type) throws Exception {
         shareRosters();
         Presence late = presence(type, alice.jid.bare(), "outdated").withFrom(bob.jid);
-        bob.endpoint().runLater(() -> cluster.node(1).core.router().route(late, bob.endpoint()));
+        bob.endpoint().runLater(() -> cluster.node(1).internals().router().route(late, bob.endpoint()));
         assertEquals(Map.of(bob.jid, "here"), available(alice));
     }
 
@@ -266,7 +266,7 @@ final class MissedContactChangesTest extends PictureFixture {
         Presence late = presence(Presence.Type.AVAILABLE, null, "late").withFrom(bob.jid);
         replaced.loop()
                 .submit(() -> cluster.node(1)
-                        .core
+                        .internals()
                         .sessions()
                         .sessionContext()
                         .broadcasts()

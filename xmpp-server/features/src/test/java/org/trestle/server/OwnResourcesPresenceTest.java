@@ -18,7 +18,7 @@ final class OwnResourcesPresenceTest extends PictureFixture {
     /** Routes a copy of the first broadcast, as a node does that returns from an outage. */
     private void routeLateCopy() throws Exception {
         Presence late = presence(Presence.Type.AVAILABLE, desk.jid, "first").withFrom(alice.jid);
-        alice.endpoint().runLater(() -> cluster.node(0).core.router().route(late, alice.endpoint()));
+        alice.endpoint().runLater(() -> cluster.node(0).internals().router().route(late, alice.endpoint()));
         received(desk);
     }
 

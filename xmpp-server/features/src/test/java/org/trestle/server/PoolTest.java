@@ -521,7 +521,7 @@ final class PoolTest {
 
     private CompletableFuture<Iq> admit(String id, String passcode) {
         return cluster.node(0)
-                .core
+                .internals()
                 .ask(DomainJid.of(BRIDGE), admission(id, passcode))
                 .toCompletableFuture();
     }

@@ -47,7 +47,7 @@ final class PresenceTest {
     }
 
     private PresenceRules rules() {
-        return cluster.node(0).core.features().rules();
+        return cluster.node(0).internals().features().rules();
     }
 
     private static Presence show(String show) {

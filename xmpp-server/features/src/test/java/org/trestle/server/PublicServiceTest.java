@@ -219,7 +219,7 @@ final class PublicServiceTest {
         assertFalse(alice.until("<propose").contains("unwanted"));
         user(site, 0, true).chat(alice, "maintenance");
         alice.until("maintenance");
-        Wire gateway = Wire.component(site.servers.get(0).components().get(0), "cb1", "secret-of-cb1");
+        Wire gateway = Wire.component(ServerInternals.componentAddress(site.servers.get(0)), "cb1", "secret-of-cb1");
         gateway.until("<handshake");
         gateway.send("<message type='chat' from='nick@cb1." + DOMAIN + "' to='" + alice.jid
                 + "'><body>bridged</body></message>");

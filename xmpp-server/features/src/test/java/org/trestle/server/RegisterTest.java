@@ -150,7 +150,7 @@ final class RegisterTest {
                 null,
                 Payload.of(Element.parse(query("<username>" + name + "</username><password>pw</password>"))));
         CompletionStage<Stanza> answer = cluster.node(0)
-                .core
+                .internals()
                 .clientHost()
                 .answerPreAuth(SERVER, request, new UnauthenticatedClient(InetAddress.getByName(address)));
         assertNotNull(answer);

@@ -298,7 +298,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         FutureTask<Peer> connecting = new FutureTask<>(() -> node.component("cb1"));
         new Thread(connecting).start();
         TestCluster.awaitCondition(
-                "the bridge is registered", () -> node.core.components().size() == 1);
+                "the bridge is registered", () -> node.internals().components().size() == 1);
         send(carol, "cb1.trestle.test", "early");
         cluster.settle();
         cluster.log().release(node.id);
@@ -502,7 +502,7 @@ final class ResentStanzaTest extends ArchiveFixture {
         CompletableFuture<Integer> acknowledged = alice.safe();
         cluster.settle();
         assertNotNull(cluster.node(0)
-                .core
+                .internals()
                 .sessions()
                 .sessionContext()
                 .failover()

@@ -116,7 +116,8 @@ final class RevocationTest extends RealServers {
                         "<iq type='set' id='i' to='trestle.test'><command xmlns='http://jabber.org/protocol/commands' node='urn:xmpp:invite#invite'/></iq>")
                 .until("preauth=(\\w+)")
                 .group(1);
-        String relayLogin = servers.get(1).core().features().services().loginReference(Jid.of(ALICE + "/bound"));
+        String relayLogin =
+                ServerInternals.of(servers.get(1)).features().services().loginReference(Jid.of(ALICE + "/bound"));
         assertFalse(accounts.revocations().isReferenceRevoked(ALICE, relayLogin));
         Wire early = new Wire(clients(1));
         early.send(OPEN).until("</stream:features>");

@@ -71,9 +71,9 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         enter(alice);
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
         String id = enabled(alice);
-        cluster.node(0).core.close("the node stops", true);
+        cluster.node(0).internals().close("the node stops", true);
         cluster.settle();
-        cluster.node(0).core.closeRouter(true);
+        cluster.node(0).internals().closeRouter(true);
         bob.message(Message.Type.GROUPCHAT, ROOM, "1");
         bob.expectMessage("1");
         Peer again = resumed(alice, 2, id, 0, 0);

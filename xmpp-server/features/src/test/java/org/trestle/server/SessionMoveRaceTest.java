@@ -538,7 +538,7 @@ final class SessionMoveRaceTest extends ArchiveFixture {
     void aCountBelowThatOfThePreviousReplicaIsReportedOnlyWhenTheNewStandbyHasIt() throws Exception {
         disableReplay();
         String id = enabled(alice);
-        cluster.timers.advance(RoutingAndSessionWiring.TICK);
+        cluster.timers.advance(ServerInternals.TICK);
         cluster.settle();
         InboundAckTracker inbound =
                 ResumableStream.of((ClientSession) alice.endpoint()).inbound();

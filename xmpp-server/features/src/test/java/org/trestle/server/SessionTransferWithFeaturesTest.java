@@ -17,14 +17,14 @@ final class SessionTransferWithFeaturesTest extends SessionTransferFixture {
         bob.chat(alice.jid, "received");
         alice.expectMessage("received");
 
-        evacuation(0).drainNode(StreamDrainerFixture.OTHERS);
+        cluster.node(0).drain(StreamDrainerFixture.OTHERS);
         assertNull(alice.ended(), "a stream error makes clients forget their resumption ID");
         bob.message(Message.Type.GROUPCHAT, ROOM, "meanwhile");
         bob.expectMessage("meanwhile");
 
         Peer resumed = resumed(alice, 2, id, 1, 0);
         resumed.expectMessage("meanwhile");
-        until(() -> cluster.node(0).core.remaining().equals(DrainProgress.NOTHING));
+        until(() -> cluster.node(0).internals().remaining().equals(DrainProgress.NOTHING));
         resumed.expectNothing();
         bob.expectNothing();
     }

@@ -44,8 +44,8 @@ final class SleepingSessionsTest extends PushFixture {
     }
 
     private void drain(int node) throws Exception {
-        cluster.node(node).core.drainer().drainNode(StreamDrainerFixture.OTHERS);
-        for (int step = 0; !cluster.node(node).core.remaining().equals(DrainProgress.NOTHING); step++) {
+        cluster.node(node).drain(StreamDrainerFixture.OTHERS);
+        for (int step = 0; !cluster.node(node).internals().remaining().equals(DrainProgress.NOTHING); step++) {
             assertTrue(step < 300, "the transfer does not finish");
             advance(Duration.ofMillis(100));
         }

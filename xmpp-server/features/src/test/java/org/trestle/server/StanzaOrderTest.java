@@ -177,7 +177,8 @@ final class StanzaOrderTest {
     }
 
     private static Party component(int node, String label) throws Exception {
-        Wire wire = Wire.component(home.servers.get(node).components().get(0), label, "secret-of-" + label, "a.test");
+        Wire wire = Wire.component(
+                ServerInternals.componentAddress(home.servers.get(node)), label, "secret-of-" + label, "a.test");
         wire.until("<handshake");
         String user = "user@" + label + ".a.test/r";
         return new Party(wire, user, "from='" + user + "'");
