@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 
 /** A session that reads and writes the stored data of one account through one node. It sends no presence. */
-final class AccountReader implements AutoCloseable {
+public final class AccountReader implements AutoCloseable {
     private static final String PUBSUB = "<pubsub xmlns='http://jabber.org/protocol/pubsub'>";
     private static final Pattern RESULT = Pattern.compile("(?s)<result xmlns='urn:xmpp:mam:2'.*?</result>");
     private static final Pattern BODY = Pattern.compile("<body>([^<]*)</body>");
@@ -24,14 +24,14 @@ final class AccountReader implements AutoCloseable {
     private final NodeProcess node;
     private final RawClient client;
 
-    AccountReader(NodeProcess node, String user, String password) throws IOException {
+    public AccountReader(NodeProcess node, String user, String password) throws IOException {
         this.node = node;
         this.client = RawClient.tls(node, "0.0.0.0");
         client.login(ProcessCluster.DOMAIN, user, password);
     }
 
     /** Sends an IQ, and returns everything up to the end of its result. An empty {@code to} addresses the account. */
-    String ask(String type, String to, String payload) throws IOException {
+    public String ask(String type, String to, String payload) throws IOException {
         client.write("<iq type='" + type + "' id='stored'" + (to.isEmpty() ? "" : " to='" + to + "'") + ">" + payload
                 + "</iq>");
         String answer = client.await("(?s)^.*?<iq [^>]*id='stored'[^>]*?(/>|>.*?</iq>)");
@@ -40,7 +40,7 @@ final class AccountReader implements AutoCloseable {
     }
 
     /** Returns the ID, the time and the body of each message in the archive of the account or of a room. */
-    List<String> archive(String room) throws IOException {
+    public List<String> archive(String room) throws IOException {
         List<String> messages = new ArrayList<>();
         String after = "";
         while (true) {
@@ -62,7 +62,7 @@ final class AccountReader implements AutoCloseable {
         }
     }
 
-    void publish(String pepNode, String text) throws IOException {
+    public void publish(String pepNode, String text) throws IOException {
         ask(
                 "set",
                 "",
@@ -71,13 +71,13 @@ final class AccountReader implements AutoCloseable {
     }
 
     /** Returns the XML of the items of a node at a publish-subscribe service, or of a PEP node. */
-    String items(String service, String pubSubNode) throws IOException {
+    public String items(String service, String pubSubNode) throws IOException {
         String answer = ask("get", service, PUBSUB + "<items node='" + pubSubNode + "'/></pubsub>");
         return answer.substring(answer.lastIndexOf("<items"));
     }
 
     /** Uploads a file, and returns the path of its URL. */
-    String upload(byte[] content) throws IOException {
+    public String upload(byte[] content) throws IOException {
         String slot = ask(
                 "get",
                 "upload." + ProcessCluster.DOMAIN,
@@ -94,7 +94,7 @@ final class AccountReader implements AutoCloseable {
     }
 
     /** Downloads a file from this session's node, and returns its SHA-256 hash. */
-    String download(String path) throws IOException {
+    public String download(String path) throws IOException {
         try (InputStream content = connect(path).getInputStream()) {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content.readAllBytes()));
         } catch (NoSuchAlgorithmException missing) {

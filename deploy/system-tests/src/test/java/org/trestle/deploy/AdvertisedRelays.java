@@ -16,7 +16,7 @@ import org.jivesoftware.smack.packet.UnparsedIQ;
 import org.trestle.turn.probe.ProbeLogin;
 
 /** The relays that the cluster advertises to a client (XEP-0215). */
-final class AdvertisedRelays {
+public final class AdvertisedRelays {
     private static final String NAMESPACE = "urn:xmpp:extdisco:2";
     private static final Pattern SERVICE = Pattern.compile("<service ([^>]*)>");
     private static final Pattern ATTRIBUTE = Pattern.compile("([a-z]+)=['\"]([^'\"]*)['\"]");
@@ -29,7 +29,7 @@ final class AdvertisedRelays {
     }
 
     /** Returns the view of {@code client}, which accepts pushed changes from now on. */
-    static AdvertisedRelays of(TestClient client) {
+    public static AdvertisedRelays of(TestClient client) {
         AdvertisedRelays relays = new AdvertisedRelays(client);
         client.connection()
                 .registerIQRequestHandler(
@@ -44,9 +44,9 @@ final class AdvertisedRelays {
     }
 
     /** An advertised service. Missing attributes are empty. */
-    record Service(
+    public record Service(
             String action, String type, String transport, String host, int port, String username, String password) {
-        ProbeLogin login() {
+        public ProbeLogin login() {
             return new ProbeLogin(username, password);
         }
 
@@ -74,7 +74,7 @@ final class AdvertisedRelays {
      * Polls the server until it advertises {@code count} TCP relays, and returns them in its order. The first request
      * also subscribes the client to changes.
      */
-    List<Service> await(int count) {
+    public List<Service> await(int count) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
         return Await.until(Await.TIMEOUT, () -> count + " relays are advertised; found only " + last, () -> {
             last.set(ask().stream()
@@ -86,7 +86,7 @@ final class AdvertisedRelays {
     }
 
     /** Polls until the server advertises a TLS relay at this address. */
-    Service awaitSecured(String host, int port) {
+    public Service awaitSecured(String host, int port) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
         return Await.until(
                 Await.TIMEOUT, () -> "turns at " + host + ":" + port + " is advertised; found only " + last, () -> {
@@ -115,7 +115,7 @@ final class AdvertisedRelays {
     }
 
     /** Waits for a push that removes the relay at {@code host}. */
-    void awaitGone(String host) {
+    public void awaitGone(String host) {
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "a push says that the relay at " + host + " is gone; there were " + pushed,

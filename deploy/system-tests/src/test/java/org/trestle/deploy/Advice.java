@@ -7,12 +7,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The remedy of an active alarm, whose commands a test runs as an operator would: exactly as they are printed. */
-record Advice(String remedy) {
+public record Advice(String remedy) {
 
     private static final Pattern QUOTED = Pattern.compile("\"([^\"]+)\"");
 
     /** Waits until the node shows an alarm whose type matches the expression. */
-    static Advice await(NodeProcess node, String type) {
+    public static Advice await(NodeProcess node, String type) {
         Pattern alarm = Pattern.compile("\"type\":\"(?:" + type + ")\".*?\"cure\":\"((?:[^\"\\\\]|\\\\.)*+)\"");
         return Await.until(
                 Await.TIMEOUT, () -> node + " shows " + type + ": " + node.tryCommand("xmpp", "alarms"), () -> {
@@ -22,12 +22,12 @@ record Advice(String remedy) {
     }
 
     /** Returns the last quoted command. A remedy that has several ends with the one that changes something. */
-    String lastCommand() {
+    public String lastCommand() {
         List<String> all = commands();
         return all.get(all.size() - 1);
     }
 
-    List<String> commands() {
+    public List<String> commands() {
         List<String> all = QUOTED.matcher(remedy)
                 .results()
                 .map(command -> command.group(1))
@@ -37,7 +37,7 @@ record Advice(String remedy) {
     }
 
     /** Runs a command of a remedy, which must succeed, and returns its output. */
-    static String run(NodeProcess node, String command) {
+    public static String run(NodeProcess node, String command) {
         return node.command(command.replaceFirst("^trestle ", "").split(" "));
     }
 }

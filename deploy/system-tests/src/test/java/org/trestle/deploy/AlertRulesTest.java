@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the Prometheus alerting rules of the distribution. */
 @Tag("system")
 @Tag("selection")
-final class AlertRulesTest {
-    static final Path RULES = Path.of("src/dist/conf/examples/prometheus-alerts.yml");
+public final class AlertRulesTest {
+    public static final Path RULES = Path.of("src/dist/conf/examples/prometheus-alerts.yml");
     private static final Path TESTS = Path.of("system-tests/src/test/prometheus/alerts-test.yml");
 
     @Test

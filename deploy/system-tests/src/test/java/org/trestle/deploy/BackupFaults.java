@@ -20,7 +20,7 @@ import org.trestle.deploy.history.HistoryFile;
  * The faults that involve backups: a rollback that is interrupted, and a backup under writes that is restored to new
  * nodes. Each ends by comparing the archive, the PEP item and the uploaded file of a new account on every node.
  */
-final class BackupFaults {
+public final class BackupFaults {
     private static final int MESSAGES = 3_000;
     private static final int FILE_BYTES = 1_500_000;
     private static final String PEP_NODE = "urn:example:backup";
@@ -35,7 +35,7 @@ final class BackupFaults {
     private final List<String> expected;
 
     /** Creates an account with stored data. */
-    BackupFaults(ProcessCluster cluster, HistoryFile history) throws IOException, InterruptedException {
+    public BackupFaults(ProcessCluster cluster, HistoryFile history) throws IOException, InterruptedException {
         this.cluster = cluster;
         this.history = history;
         this.directory = Files.createTempDirectory(cluster.node(1).directory().getParent(), "backup");
@@ -94,7 +94,7 @@ final class BackupFaults {
      * Gives the account's name to another person, and kills the command that rolls this back while it restores the stored
      * data. The command is then repeated on the next node.
      */
-    void interruptRollback(int number) throws IOException, InterruptedException {
+    public void interruptRollback(int number) throws IOException, InterruptedException {
         NodeProcess node = cluster.node(number);
         history.write("director", node.name(), EventType.BACKS_UP);
         backup(node, "snapshot", "night.bak");
@@ -125,7 +125,7 @@ final class BackupFaults {
      * Takes a backup while the given users are writing, and restores it to three new nodes. Each restored archive must
      * have all messages from before the backup, and only messages that the original has, in the same order.
      */
-    void restoreToNewNodes(int number, List<String> writers) throws IOException, InterruptedException {
+    public void restoreToNewNodes(int number, List<String> writers) throws IOException, InterruptedException {
         NodeProcess node = cluster.node(number);
         List<List<String>> before = archives(node, writers);
         backup(node, "snapshot", "night.bak");
@@ -175,7 +175,7 @@ final class BackupFaults {
     }
 
     /** Deletes the account, so that a long run does not accumulate data. */
-    void finish() throws IOException {
+    public void finish() throws IOException {
         cluster.node(1).command("xmpp", "user", "del", jid());
         ProcessCluster.delete(directory);
     }

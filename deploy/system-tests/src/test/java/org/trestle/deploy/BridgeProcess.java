@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The packaged call bridge, running as a process of the distribution with the configuration from {@code bridge init}. */
-final class BridgeProcess implements AutoCloseable {
+public final class BridgeProcess implements AutoCloseable {
     private static final Pattern JANUS_PID = Pattern.compile("Janus is running as process (\\d+)");
 
     private final String name;
@@ -23,7 +23,7 @@ final class BridgeProcess implements AutoCloseable {
      * @param options additional lines for the configuration file
      * @param wrapper a command prefix, such as one that enters a network namespace
      */
-    BridgeProcess(NodeProcess node, String name, String options, List<String> wrapper) throws IOException {
+    public BridgeProcess(NodeProcess node, String name, String options, List<String> wrapper) throws IOException {
         this.name = name;
         this.config = node.directory().resolveSibling(name + ".conf");
         this.log = node.directory().resolveSibling(name + ".log");
@@ -33,17 +33,17 @@ final class BridgeProcess implements AutoCloseable {
         Files.writeString(config, Files.readString(config).replaceAll("srv-domain = .*", "") + options + "\n");
     }
 
-    String domain() {
+    public String domain() {
         return name + "." + ProcessCluster.DOMAIN;
     }
 
     /** Starts the process without waiting for it. */
-    void start() throws IOException {
+    public void start() throws IOException {
         start(NodeProcess.DISTRIBUTION);
     }
 
     /** Starts the bridge of another distribution without waiting for it. */
-    void start(Path distribution) throws IOException {
+    public void start(Path distribution) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(
                 List.of(distribution.resolve("bin/trestle").toString(), "bridge", "--config", config.toString()));
@@ -54,11 +54,11 @@ final class BridgeProcess implements AutoCloseable {
     }
 
     /** Waits until the cluster has accepted the running process as a host of spaces. */
-    void awaitReady() {
+    public void awaitReady() {
         Await.untilTrue(Await.TIMEOUT, () -> name + " is ready; it logs:\n" + log(), () -> log().contains("READY"));
     }
 
-    String log() {
+    public String log() {
         try {
             return Files.readString(log);
         } catch (IOException unreadable) {
@@ -67,7 +67,7 @@ final class BridgeProcess implements AutoCloseable {
     }
 
     /** Returns the Janus process that the bridge has started last. */
-    ProcessHandle janus() {
+    public ProcessHandle janus() {
         String pid = JANUS_PID
                 .matcher(log())
                 .results()
@@ -78,7 +78,7 @@ final class BridgeProcess implements AutoCloseable {
     }
 
     /** Sends SIGKILL and waits for the process to exit. */
-    void kill() {
+    public void kill() {
         if (process != null) {
             process.destroyForcibly().onExit().join();
             process = null;

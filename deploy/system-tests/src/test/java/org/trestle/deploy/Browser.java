@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
 
 /** A headless browser with a fake camera and microphone, controlled through W3C WebDriver. */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(200);
     private static final Pattern PORT = Pattern.compile("started successfully on port ([0-9]+)");
     private static final List<String> SWITCHES = List.of(
@@ -54,7 +54,7 @@ final class Browser implements AutoCloseable {
     /**
      * Like {@link #start}, but skips the test if the installed browser does not start, which is a problem of the host.
      */
-    static Browser startOrSkip(Path directory) {
+    public static Browser startOrSkip(Path directory) {
         try {
             return start(directory);
         } catch (IOException unusable) {
@@ -117,12 +117,12 @@ final class Browser implements AutoCloseable {
         return "/session/" + field(answer, "sessionId");
     }
 
-    void open(String url) throws IOException {
+    public void open(String url) throws IOException {
         post(session + "/url", json -> json.writeStringField("url", url));
     }
 
     /** Runs an asynchronous script and returns the string that it passes to its last argument, a callback. */
-    String call(String script, String... arguments) throws IOException {
+    public String call(String script, String... arguments) throws IOException {
         String answer = post(session + "/execute/async", json -> {
             json.writeStringField("script", script);
             json.writeArrayFieldStart("args");

@@ -15,7 +15,7 @@ import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /** What a well-behaved account does besides chatting. Each method throws if the cluster refuses anything. */
-final class BystanderFeatures {
+public final class BystanderFeatures {
     static final String PUBLISHER = "erin@" + ProcessCluster.DOMAIN;
     static final String CALL_ID = "123000123";
 
@@ -106,7 +106,7 @@ final class BystanderFeatures {
     }
 
     /** Joins the call of a space, and returns the participant's address in it. */
-    static String joinCall(RawClient client, String callId) throws IOException {
+    public static String joinCall(RawClient client, String callId) throws IOException {
         String ticket =
                 ask(client, "set", ProcessCluster.DOMAIN, "<admit xmlns='" + CALLS + "' call='" + callId + "'/>");
         String seat = RawClient.attribute(ticket, "jid") + "/" + RawClient.attribute(ticket, "nickname");
@@ -120,7 +120,7 @@ final class BystanderFeatures {
         return seat;
     }
 
-    static String iq(String type, @Nullable String to, String payload) {
+    public static String iq(String type, @Nullable String to, String payload) {
         return "<iq type='" + type + "' id='q'" + (to == null ? "" : " to='" + to + "'") + ">" + payload + "</iq>";
     }
 

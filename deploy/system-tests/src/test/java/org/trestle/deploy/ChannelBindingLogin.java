@@ -38,7 +38,7 @@ public final class ChannelBindingLogin implements AutoCloseable {
     }
 
     /** Connects and negotiates STARTTLS, stopping before authentication. */
-    static ChannelBindingLogin connect(NodeProcess node) throws IOException, GeneralSecurityException {
+    public static ChannelBindingLogin connect(NodeProcess node) throws IOException, GeneralSecurityException {
         return connect(node.address(), node.clientPort());
     }
 

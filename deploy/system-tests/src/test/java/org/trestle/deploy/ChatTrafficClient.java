@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A user who continuously sends messages over direct TLS and requests an acknowledgement for each (XEP-0198). It
  * reconnects to the next node when its connection ends or is silent for a few seconds.
  */
-final class ChatTrafficClient implements AutoCloseable {
+public final class ChatTrafficClient implements AutoCloseable {
     private static final int SILENCE_MILLIS = 5_000;
     private static final long PAUSE_NANOS = 100_000_000;
     private static final String SM = " xmlns='urn:xmpp:sm:3'";
@@ -42,7 +42,7 @@ final class ChatTrafficClient implements AutoCloseable {
     private long confirmed;
     private long received;
 
-    ChatTrafficClient(String name, String password, List<NodeProcess> nodes, int first, MessageTracker tracker) {
+    public ChatTrafficClient(String name, String password, List<NodeProcess> nodes, int first, MessageTracker tracker) {
         this.name = name;
         this.password = password;
         this.nodes = nodes;
@@ -57,12 +57,12 @@ final class ChatTrafficClient implements AutoCloseable {
         return name;
     }
 
-    synchronized boolean ready() {
+    public synchronized boolean ready() {
         return ready;
     }
 
     /** Sends one message if the client is connected. */
-    void write(String to) {
+    public void write(String to) {
         synchronized (this) {
             if (!ready) {
                 return;

@@ -11,8 +11,8 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Adds what the nodes log and store to a history. */
-final class ClusterHistory {
-    static final String ROOM = "talk@conference." + ProcessCluster.DOMAIN;
+public final class ClusterHistory {
+    public static final String ROOM = "talk@conference." + ProcessCluster.DOMAIN;
 
     private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
     private static final Pattern LOST = Pattern.compile("node=(\\w+) is lost: (?!it has stopped)");
@@ -20,7 +20,7 @@ final class ClusterHistory {
     private ClusterHistory() {}
 
     /** Records fencing and lost nodes, including those that a slow machine causes. */
-    static void recordLogs(List<NodeProcess> nodes, long leaseMillis, HistoryFile history) {
+    public static void recordLogs(List<NodeProcess> nodes, long leaseMillis, HistoryFile history) {
         Map<String, String> names = new HashMap<>();
         for (NodeProcess node : nodes) {
             String status = node.command("xmpp", "cluster", "status", "--json");
@@ -39,7 +39,7 @@ final class ClusterHistory {
     }
 
     /** Reads the archives of the users and of the room through each node. */
-    static void readArchives(List<NodeProcess> nodes, List<String> users, HistoryFile history)
+    public static void readArchives(List<NodeProcess> nodes, List<String> users, HistoryFile history)
             throws InterruptedException {
         for (NodeProcess node : nodes) {
             InetSocketAddress address = new InetSocketAddress(node.address(), node.clientPort());

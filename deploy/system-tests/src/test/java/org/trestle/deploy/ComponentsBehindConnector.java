@@ -9,14 +9,14 @@ import org.trestle.deploy.bridge.PlainComponentTraffic;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A connector and two components that know only XEP-0114. They exchange stanzas, and record them in a history. */
-final class ComponentsBehindConnector implements AutoCloseable {
+public final class ComponentsBehindConnector implements AutoCloseable {
     private static final List<String> NAMES = List.of("plain1", "plain2");
 
     private final TestResources closing = new TestResources();
     private final ConnectorProcess connector;
     private final PlainComponentTraffic traffic;
 
-    ComponentsBehindConnector(ProcessCluster cluster, HistoryFile history) throws IOException {
+    public ComponentsBehindConnector(ProcessCluster cluster, HistoryFile history) throws IOException {
         Map<String, String> secrets = new LinkedHashMap<>();
         NAMES.forEach(name -> secrets.put(name + "." + ProcessCluster.DOMAIN, cluster.addBridge(name)));
         connector = closing.add(new ConnectorProcess(cluster.node(1), "connector", NAMES.toArray(String[]::new)));
@@ -25,13 +25,13 @@ final class ComponentsBehindConnector implements AutoCloseable {
         traffic = closing.add(new PlainComponentTraffic(secrets, history));
     }
 
-    void start(long intervalMillis) throws IOException {
+    public void start(long intervalMillis) throws IOException {
         connector.start();
         traffic.start(new InetSocketAddress("127.0.0.1", connector.componentPort()), intervalMillis);
     }
 
     /** Waits for the stanzas that have been sent so far, and returns the longest pause since the previous call. */
-    long awaitDelivery() {
+    public long awaitDelivery() {
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "the components' stanzas arrive: " + traffic + "\n" + connector.log(),
@@ -40,7 +40,7 @@ final class ComponentsBehindConnector implements AutoCloseable {
     }
 
     /** Stops sending, and waits for the last stanzas. The history shows whether they have arrived. */
-    void finish() {
+    public void finish() {
         traffic.stopSending();
         Await.untilTrue(Await.TIMEOUT, () -> "the last stanzas arrive: " + traffic, traffic.delivery()::getAsBoolean);
         if (!traffic.problems().isEmpty()) {

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The connector, running as a process of the distribution with the configuration from {@code connector init}. */
-final class ConnectorProcess implements AutoCloseable {
+public final class ConnectorProcess implements AutoCloseable {
     private static final Pattern PEAK_MEMORY = Pattern.compile("VmHWM:\\s*(\\d+) kB");
 
     private final Path directory;
@@ -21,12 +21,12 @@ final class ConnectorProcess implements AutoCloseable {
     private @Nullable Process process;
 
     /** @param bridges the call bridges that may connect */
-    ConnectorProcess(NodeProcess node, String name, String... bridges) throws IOException {
+    public ConnectorProcess(NodeProcess node, String name, String... bridges) throws IOException {
         this(initialize(node, name, bridges));
     }
 
     /** @param directory a directory that already contains {@code connector.conf} */
-    ConnectorProcess(Path directory) throws IOException {
+    public ConnectorProcess(Path directory) throws IOException {
         this.directory = directory;
         componentPort = Ports.free(2, List.of("127.0.0.1"));
         configure("component-port = " + componentPort + ", client-port = " + clientPort() + ", srv-domain = null");
@@ -41,17 +41,17 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Adds options to the section {@code trestle.connector}, from the next start. */
-    void configure(String options) throws IOException {
+    public void configure(String options) throws IOException {
         Files.writeString(config(), Files.readString(config()) + "trestle.connector { " + options + " }\n");
     }
 
     /** Selects another build, such as an earlier release, from the next start. */
-    void useDistribution(Path other) {
+    public void useDistribution(Path other) {
         distribution = other;
     }
 
     /** Removes all nodes and fingerprints but the first from the configuration. */
-    void keepOnlyFirstNode() throws IOException {
+    public void keepOnlyFirstNode() throws IOException {
         Files.writeString(
                 config(), Files.readString(config()).replaceAll("((?:nodes|fingerprints) = \\[\"[^\"]*\").*", "$1]"));
     }
@@ -60,26 +60,26 @@ final class ConnectorProcess implements AutoCloseable {
         return directory.resolve("connector.conf");
     }
 
-    int componentPort() {
+    public int componentPort() {
         return componentPort;
     }
 
-    int clientPort() {
+    public int clientPort() {
         return componentPort + 1;
     }
 
     /** Returns the self-signed certificate of the client port. */
-    Path certificate() {
+    public Path certificate() {
         return directory.resolve("connector-certificate/tls/self.crt");
     }
 
     /** Starts the process, and waits until its ports are open. */
-    void start() throws IOException {
+    public void start() throws IOException {
         start(List.of());
     }
 
     /** @param wrapper the command prefix that selects the machine */
-    void start(List<String> wrapper) throws IOException {
+    public void start(List<String> wrapper) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(
                 List.of(distribution.resolve("bin/trestle").toString(), "connector", "--config", config().toString()));
@@ -92,7 +92,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Sends the process a signal, such as {@code STOP}. */
-    void signal(String name) throws IOException, InterruptedException {
+    public void signal(String name) throws IOException, InterruptedException {
         Shell.run(
                 "kill",
                 "-" + name,
@@ -100,7 +100,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Sends SIGTERM, and waits for the process to exit. */
-    void stop() {
+    public void stop() {
         Process running = Objects.requireNonNull(process);
         running.destroy();
         running.onExit().join();
@@ -108,7 +108,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Returns the name under which the cluster lists this connector. */
-    String instance() {
+    public String instance() {
         return Pattern.compile("this instance is ([\\w-]+)")
                 .matcher(log())
                 .results()
@@ -117,7 +117,7 @@ final class ConnectorProcess implements AutoCloseable {
                 .group(1);
     }
 
-    String log() {
+    public String log() {
         try {
             return Files.readString(directory.resolve("log"));
         } catch (IOException unreadable) {
@@ -126,7 +126,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Returns the text of the file in which the connector keeps what it has learned about the nodes. */
-    String savedNodes() {
+    public String savedNodes() {
         Path file = directory.resolve("connector-nodes");
         try {
             return Files.exists(file) ? Files.readString(file) : "";
@@ -136,7 +136,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Returns the address of the node to which this peer has connected last. */
-    String nodeOf(String peer) {
+    public String nodeOf(String peer) {
         return Pattern.compile("connected to ([0-9.]+):\\d+ as " + Pattern.quote(peer))
                 .matcher(log())
                 .results()
@@ -146,7 +146,7 @@ final class ConnectorProcess implements AutoCloseable {
     }
 
     /** Returns the highest resident memory of the running process so far. */
-    long peakMemoryMib() throws IOException {
+    public long peakMemoryMib() throws IOException {
         String status = Files.readString(
                 Path.of("/proc", Long.toString(Objects.requireNonNull(process).pid()), "status"));
         return Long.parseLong(PEAK_MEMORY

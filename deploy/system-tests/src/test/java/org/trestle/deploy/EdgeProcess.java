@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An edge on 127.0.0.4 that forwards clients to a cluster on the loopback interface. It has no TURN relay. */
-final class EdgeProcess implements AutoCloseable {
+public final class EdgeProcess implements AutoCloseable {
     private static final String ADDRESS = "127.0.0.4";
 
     private final Path config;
@@ -16,12 +16,12 @@ final class EdgeProcess implements AutoCloseable {
     private @Nullable Process process;
 
     /** Starts the edge of a distribution and adds it to the node's cluster. */
-    EdgeProcess(Path distribution, NodeProcess node) throws IOException, InterruptedException {
+    public EdgeProcess(Path distribution, NodeProcess node) throws IOException, InterruptedException {
         this(distribution, node, "");
     }
 
     /** @param options additional lines for the configuration file */
-    EdgeProcess(Path distribution, NodeProcess node, String options) throws IOException, InterruptedException {
+    public EdgeProcess(Path distribution, NodeProcess node, String options) throws IOException, InterruptedException {
         config = node.directory().resolveSibling("edge.conf");
         Files.writeString(
                 config,
@@ -48,12 +48,12 @@ final class EdgeProcess implements AutoCloseable {
         }
     }
 
-    InetSocketAddress clients() {
+    public InetSocketAddress clients() {
         return new InetSocketAddress(ADDRESS, tunnelPort + 1);
     }
 
     /** Stops the edge with SIGTERM, and starts that of another distribution with the same data. */
-    void upgrade(Path distribution) throws IOException {
+    public void upgrade(Path distribution) throws IOException {
         if (process != null) {
             process.destroy();
             process.onExit().join();

@@ -14,7 +14,7 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A failure or a maintenance operation that hits a cluster of three nodes while a history is recorded. */
-enum Fault {
+public enum Fault {
     KILL("is killed (`kill -9`), and started again", false) {
         @Override
         void begin(Environment scene, int node) throws IOException, InterruptedException {
@@ -526,7 +526,7 @@ enum Fault {
     }
 
     /** Lets a fault last. Waiting for a condition is done with {@link Await}. */
-    static void pause(int millis) {
+    public static void pause(int millis) {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
             LockSupport.parkNanos(left);

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * Debian's OpenID provider on loopback, with its data in a temporary directory and a certificate for {@code localhost}. That
  * name makes it another site than the nodes, so that the browser applies its rules for cross-site cookies.
  */
-final class Glewlwyd implements AutoCloseable {
-    static final String CLIENT = "trestle";
-    static final String SECRET = "the-secret-of-the-client";
+public final class Glewlwyd implements AutoCloseable {
+    public static final String CLIENT = "trestle";
+    public static final String SECRET = "the-secret-of-the-client";
     static final String PASSWORD = "password-at-the-provider";
 
     private static final String SCOPES = "[\"openid\",\"offline_access\"]";
@@ -28,7 +28,7 @@ final class Glewlwyd implements AutoCloseable {
     private final int port;
     private final Process process;
 
-    Glewlwyd(Path directory) throws Exception {
+    public Glewlwyd(Path directory) throws Exception {
         this.directory = directory;
         this.port = Ports.free(1, List.of("127.0.0.1"));
         run(
@@ -88,7 +88,7 @@ final class Glewlwyd implements AutoCloseable {
     }
 
     /** Enables OpenID Connect with the claim {@code groups}, and registers the client. */
-    void register(String redirectUri) throws Exception {
+    public void register(String redirectUri) throws Exception {
         call("admin", "POST", "auth/", "{\"username\":\"admin\",\"password\":\"password\"}");
         call(
                 "admin",
@@ -111,7 +111,7 @@ final class Glewlwyd implements AutoCloseable {
     }
 
     /** Adds a person who has already consented to the client's scopes. */
-    void addUser(String name, String group) throws Exception {
+    public void addUser(String name, String group) throws Exception {
         call("admin", "POST", "user/", user(name, group));
         call(name, "POST", "auth/", "{\"username\":\"" + name + "\",\"password\":\"" + PASSWORD + "\"}");
         call(name, "PUT", "auth/grant/" + CLIENT, "{\"scope\":\"openid offline_access\"}");
@@ -126,7 +126,7 @@ final class Glewlwyd implements AutoCloseable {
     }
 
     /** Requests a page with the cookies of this person's browser, and returns the URL to which it redirects. */
-    String follow(String name, String url, String... options) throws Exception {
+    public String follow(String name, String url, String... options) throws Exception {
         return curl(
                 name,
                 url,
@@ -135,18 +135,18 @@ final class Glewlwyd implements AutoCloseable {
     }
 
     /** Sends a request with the cookies of this person's browser, and returns the body. */
-    String curl(String name, String url, String... options) throws Exception {
+    public String curl(String name, String url, String... options) throws Exception {
         List<String> command = new ArrayList<>(
                 List.of("curl", "-sSk", "--noproxy", "*", "-b", name + ".cookies", "-c", name + ".cookies", url));
         command.addAll(List.of(options));
         return run(command);
     }
 
-    String issuer() {
+    public String issuer() {
         return origin() + "/api/oidc";
     }
 
-    Path certificate() {
+    public Path certificate() {
         return directory.resolve("server.crt");
     }
 

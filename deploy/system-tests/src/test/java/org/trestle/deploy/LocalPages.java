@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** Serves the files of a directory over HTTP to local browsers. */
-final class LocalPages implements AutoCloseable {
+public final class LocalPages implements AutoCloseable {
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
             "js", "text/javascript; charset=utf-8",
@@ -25,7 +25,7 @@ final class LocalPages implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newFixedThreadPool(2);
 
-    LocalPages(Path directory) throws IOException {
+    public LocalPages(Path directory) throws IOException {
         this.directory = directory.toAbsolutePath().normalize();
         server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
         server.createContext("/", this::answer);
@@ -52,7 +52,7 @@ final class LocalPages implements AutoCloseable {
         }
     }
 
-    String address(String file) {
+    public String address(String file) {
         return "http://127.0.0.1:" + server.getAddress().getPort() + "/" + file;
     }
 

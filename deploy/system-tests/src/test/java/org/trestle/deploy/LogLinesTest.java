@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the log format of the distribution. */
-final class LogLinesTest {
+public final class LogLinesTest {
     @Test
     void messageIsOneLineWithoutControlCharacters() throws Exception {
         List<String> lines = encode("user=eve\n2026 INFO x\u001b[2J\u202e ü refused", null);
@@ -46,7 +46,7 @@ final class LogLinesTest {
     }
 
     /** Returns the lines that the distribution writes for an error. */
-    static List<String> encode(String message, @Nullable Throwable thrown) throws JoranException {
+    public static List<String> encode(String message, @Nullable Throwable thrown) throws JoranException {
         LoggerContext context = new LoggerContext();
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);

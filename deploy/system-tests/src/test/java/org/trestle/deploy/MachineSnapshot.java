@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** A snapshot of a node's disk, taken while the node runs, from which it can be restored or cloned. */
-record MachineSnapshot(NodeProcess node, Path files) {
+public record MachineSnapshot(NodeProcess node, Path files) {
 
-    static MachineSnapshot of(NodeProcess node) throws IOException, InterruptedException {
+    public static MachineSnapshot of(NodeProcess node) throws IOException, InterruptedException {
         Path files =
                 Files.createTempDirectory(node.directory().getParent(), "s").resolve("data");
         node.freeze();
@@ -21,14 +21,14 @@ record MachineSnapshot(NodeProcess node, Path files) {
     }
 
     /** Replaces the files of the stopped node. Its directories stay, because some are mount points. */
-    void restore() throws IOException, InterruptedException {
+    public void restore() throws IOException, InterruptedException {
         Shell.run("find", node.directory().toString(), "!", "-type", "d", "-delete");
         Shell.run("cp", "-a", files + "/.", node.directory().toString());
         ProcessCluster.delete(files.getParent());
     }
 
     /** Starts a machine from this snapshot at another address, and waits until it says that it is a clone. */
-    NodeProcess startClone(String address) throws IOException, InterruptedException {
+    public NodeProcess startClone(String address) throws IOException, InterruptedException {
         NodeProcess clone = new NodeProcess(files, node.name(), address, node.clientPort(), List.of());
         clone.start();
         try {

@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks every chat message of a soak run and its outcome. */
-final class MessageTracker {
+public final class MessageTracker {
     /** A message that is older than this when a node is killed counts as lost before the kill. */
     private static final Duration FRESH = Duration.ofSeconds(30);
 
     /** One message. Its sender and its recipient record the outcome here. */
-    static final class TrackedMessage {
+    public static final class TrackedMessage {
         final String id;
         final String from;
         final String to;
@@ -45,7 +45,7 @@ final class MessageTracker {
         }
 
         /** Returns whether a loss cannot be explained by a killed node that held the message only in memory. */
-        boolean isAvoidable() {
+        public boolean isAvoidable() {
             return !killed;
         }
 
@@ -64,7 +64,8 @@ final class MessageTracker {
     }
 
     /** @param duplicates the number of duplicates */
-    record Count(long written, long acknowledged, long delivered, long returned, long duplicates, long missing) {}
+    public record Count(
+            long written, long acknowledged, long delivered, long returned, long duplicates, long missing) {}
 
     /** A placeholder for a stanza other than a message, in queues that count stanzas. */
     static final TrackedMessage NONE = new TrackedMessage("", "", "", null, null);
@@ -80,7 +81,7 @@ final class MessageTracker {
     }
 
     /** Marks the messages that a killed node may have held. */
-    void killed(NodeProcess node) {
+    public void killed(NodeProcess node) {
         long now = System.nanoTime();
         for (TrackedMessage message : all.values()) {
             if (message.delivered == 0
@@ -125,11 +126,11 @@ final class MessageTracker {
         return Duration.ofNanos(longest.get());
     }
 
-    List<TrackedMessage> missing() {
+    public List<TrackedMessage> missing() {
         return all.values().stream().filter(TrackedMessage::missing).toList();
     }
 
-    Count count() {
+    public Count count() {
         List<TrackedMessage> messages = new ArrayList<>(all.values());
         return new Count(
                 messages.size(),

@@ -13,19 +13,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Checks the output of a node's {@code /metrics}. */
-final class MetricsChecks {
+public final class MetricsChecks {
     private static final Pattern METRIC =
             Pattern.compile("\\b(xmpp|turn|cluster|web|alarms|budget|certificate|jvm|process)_[a-z_]+");
 
     private MetricsChecks() {}
 
     /** Returns a client that needs no credentials, because the node trusts loopback for metrics. */
-    static WebApi of(NodeProcess node) {
+    public static WebApi of(NodeProcess node) {
         return new WebApi(node, "", "");
     }
 
     /** Fails if {@code file}, a dashboard or a file of rules, names a metric that the node does not export. */
-    static void assertExported(Path file, NodeProcess node) throws IOException {
+    public static void assertExported(Path file, NodeProcess node) throws IOException {
         Set<String> missing = METRIC.matcher(Files.readString(file))
                 .results()
                 .map(MatchResult::group)
@@ -35,7 +35,7 @@ final class MetricsChecks {
         assertEquals(Set.of(), missing, file.toString());
     }
 
-    static void assertPromtoolAccepts(NodeProcess node) throws IOException, InterruptedException {
+    public static void assertPromtoolAccepts(NodeProcess node) throws IOException, InterruptedException {
         Programs.need("promtool");
         Path scraped = Files.writeString(node.directory().resolve("metrics.txt"), of(node).get("/metrics"));
         Shell.Result result = Shell.tryRun("sh", "-c", "promtool check metrics <\"$0\"", scraped.toString());

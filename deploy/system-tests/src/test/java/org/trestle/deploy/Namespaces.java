@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * Simulates three hosts with one network namespace per node. All are attached to one bridge by links that can be
  * disconnected.
  */
-final class Namespaces implements AutoCloseable {
+public final class Namespaces implements AutoCloseable {
     private final String tag;
     private final int net;
 
@@ -23,7 +23,7 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Creates the namespaces. Throws with the reason if the host does not permit that. */
-    static Namespaces open() throws IOException, InterruptedException {
+    public static Namespaces open() throws IOException, InterruptedException {
         Random random = new Random();
         Namespaces made = new Namespaces("tr" + random.nextInt(10_000), 1 + random.nextInt(250));
         try {
@@ -35,22 +35,22 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    String address(int node) {
+    public String address(int node) {
         return "10.219." + net + "." + node;
     }
 
     /** Returns the command prefix that runs a command in the node's namespace. */
-    List<String> wrapper(int node) {
+    public List<String> wrapper(int node) {
         return List.of("ip", "netns", "exec", tag + "-" + node);
     }
 
     /** Connects or disconnects a node's link. */
-    void setLinkUp(int node, boolean plugged) throws IOException, InterruptedException {
+    public void setLinkUp(int node, boolean plugged) throws IOException, InterruptedException {
         Shell.run("ip", "link", "set", tag + "v" + node, plugged ? "up" : "down");
     }
 
     /** Makes the node's firewall reset all incoming TCP traffic to or from this port, as if nothing were listening. */
-    void reject(int node, int port) throws IOException, InterruptedException {
+    public void reject(int node, int port) throws IOException, InterruptedException {
         Programs.need("nft");
         String chain = "add chain inet cut in { type filter hook input priority 0 ; }";
         for (String rule : List.of(
@@ -63,12 +63,12 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Removes the rules added by {@link #reject}. */
-    void accept(int node) throws IOException, InterruptedException {
+    public void accept(int node) throws IOException, InterruptedException {
         Shell.run("ip", "netns", "exec", tag + "-" + node, "nft", "delete table inet cut");
     }
 
     /** Drops the node's incoming or outgoing packets that match an nftables expression. */
-    void drop(int node, boolean incoming, String what) throws IOException, InterruptedException {
+    public void drop(int node, boolean incoming, String what) throws IOException, InterruptedException {
         Programs.need("nft");
         String hook = incoming ? "input" : "output";
         for (String rule : List.of(
@@ -80,12 +80,12 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Removes the rules added by {@link #drop}. */
-    void dropNothing(int node) throws IOException, InterruptedException {
+    public void dropNothing(int node) throws IOException, InterruptedException {
         Shell.run("ip", "netns", "exec", tag + "-" + node, "nft", "delete table inet lossy");
     }
 
     /** Limits the node's bandwidth in both directions, and queues packets for at most {@code millis}. */
-    void limitBandwidth(int node, int kilobits, int millis) throws IOException, InterruptedException {
+    public void limitBandwidth(int node, int kilobits, int millis) throws IOException, InterruptedException {
         List<String> line =
                 List.of("root", "tbf", "rate", kilobits + "kbit", "burst", "3000", "latency", millis + "ms");
         Shell.run(with(line, "tc", "qdisc", "add", "dev", tag + "v" + node));
@@ -93,28 +93,28 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Removes the bandwidth limit. */
-    void removeBandwidthLimit(int node) throws IOException, InterruptedException {
+    public void removeBandwidthLimit(int node) throws IOException, InterruptedException {
         Shell.run("tc", "qdisc", "delete", "dev", tag + "v" + node, "root");
         Shell.run("ip", "netns", "exec", tag + "-" + node, "tc", "qdisc", "delete", "dev", "eth0", "root");
     }
 
     /** Returns the file that refers to a node's namespace. */
-    Path path(int node) {
+    public Path path(int node) {
         return Path.of("/run/netns", tag + "-" + node);
     }
 
     /** Runs a shell script in a node's namespace. */
-    void run(int node, String script) throws IOException, InterruptedException {
+    public void run(int node, String script) throws IOException, InterruptedException {
         Shell.run("ip", "netns", "exec", tag + "-" + node, "sh", "-ec", script);
     }
 
     /** Adds the interface that an installation of Docker creates. */
-    void addDockerBridge(int node) throws IOException, InterruptedException {
+    public void addDockerBridge(int node) throws IOException, InterruptedException {
         run(node, "ip link add docker0 type bridge; ip address add 172.17.0.1/16 dev docker0; ip link set docker0 up");
     }
 
     /** Adds a default route. Its gateway does not exist, so no packet leaves the test's network. */
-    void addDefaultRoute(int node) throws IOException, InterruptedException {
+    public void addDefaultRoute(int node) throws IOException, InterruptedException {
         run(node, "ip route add default via " + address(253) + " metric 100");
     }
 

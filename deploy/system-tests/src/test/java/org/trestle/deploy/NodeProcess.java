@@ -35,10 +35,10 @@ import org.trestle.deploy.bench.sites.SitesBench;
  */
 public final class NodeProcess {
     /** The number of consecutive ports that a node uses. */
-    static final int PORTS = 7;
+    public static final int PORTS = 7;
 
     /** A command prefix that restores the handling of SIGHUP, which a process would inherit as ignored under nohup. */
-    static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
+    public static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
 
     /** Limits only the heap, so that the launcher's collector and compilers apply. */
     public static final String SHIPPED_JAVA = "-Xmx192m";
@@ -74,7 +74,7 @@ public final class NodeProcess {
     private volatile Consumer<String> listener = line -> {};
 
     /** @param base the client port, which is followed by the component, cluster, TURN, TURN TLS, shared and web ports */
-    NodeProcess(Path directory, String name, String address, int base, List<String> wrapper) {
+    public NodeProcess(Path directory, String name, String address, int base, List<String> wrapper) {
         this.directory = directory;
         this.name = name;
         this.address = address;
@@ -99,16 +99,16 @@ public final class NodeProcess {
         return distribution;
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 
-    String address() {
+    public String address() {
         return address;
     }
 
     /** Returns the lines of the node's metrics. */
-    List<String> metrics() {
+    public List<String> metrics() {
         try (InputStream in = URI.create("http://" + address() + ":" + sharedPort() + "/metrics")
                 .toURL()
                 .openStream()) {
@@ -118,55 +118,55 @@ public final class NodeProcess {
         }
     }
 
-    int clientPort() {
+    public int clientPort() {
         return base;
     }
 
-    int componentPort() {
+    public int componentPort() {
         return base + 1;
     }
 
-    int clusterPort() {
+    public int clusterPort() {
         return base + 2;
     }
 
     /** Returns the TURN port. The next port is for TURN over TLS. */
-    int turnPort() {
+    public int turnPort() {
         return base + 3;
     }
 
     /** Returns the port that clients and the relay share. */
-    int sharedPort() {
+    public int sharedPort() {
         return base + 5;
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
     }
 
     /** Sets the distribution to run, from the next start. */
-    void useDistribution(Path other) {
+    public void useDistribution(Path other) {
         distribution = other;
     }
 
     /** Sets additional configuration, from the next start. */
-    void configure(String options) {
+    public void configure(String options) {
         more = options + "\n";
     }
 
     /** Uses the product's timeouts, from the next start. */
-    void useDefaultTimeouts() {
+    public void useDefaultTimeouts() {
         timeouts = "";
     }
 
     /** Runs this node as a witness. It gets the JVM options of a real one, because they determine its memory. */
-    void makeWitness() {
+    public void makeWitness() {
         isWitness = true;
         java = SitesBench.WITNESS_JAVA_OPTIONS;
     }
 
     /** Omits {@code listen.address}, so that the node chooses its own addresses, from the next start. */
-    void listenOnAllAddresses() {
+    public void listenOnAllAddresses() {
         listensOnAllAddresses = true;
     }
 
@@ -175,22 +175,22 @@ public final class NodeProcess {
     }
 
     /** Uses {@link #CHEAP_JAVA} in place of all earlier JVM options, from the next start. */
-    NodeProcess withCheapJava() {
+    public NodeProcess withCheapJava() {
         java = CHEAP_JAVA;
         return this;
     }
 
     /** Adds JVM options, from the next start. */
-    void java(String options) {
+    public void java(String options) {
         java += " " + options;
     }
 
     /** Passes each log line to {@code to} as soon as the node writes it. */
-    void listen(Consumer<String> to) {
+    public void listen(Consumer<String> to) {
         listener = to;
     }
 
-    void start() throws IOException {
+    public void start() throws IOException {
         Files.createDirectories(directory);
         Path config = directory.resolveSibling(name + ".conf");
         // A node in a network namespace has the default port to itself, and the first release lacks the option.
@@ -234,7 +234,7 @@ public final class NodeProcess {
     }
 
     /** Waits until the console answers. */
-    void awaitConsole() {
+    public void awaitConsole() {
         Await.untilTrue(START_LIMIT, () -> name + " responds; its log:\n" + tail(), () -> {
             if (!alive()) {
                 throw new AssertionError(name + " ended:\n" + tail());
@@ -245,7 +245,7 @@ public final class NodeProcess {
     }
 
     /** Returns whether the client and component ports are open. It reads the socket tables instead of connecting. */
-    boolean listens() {
+    public boolean listens() {
         try {
             Path tables = Path.of("/proc", Long.toString(pid()), "net");
             String sockets = Files.readString(tables.resolve("tcp"))
@@ -263,13 +263,13 @@ public final class NodeProcess {
         }
     }
 
-    boolean alive() {
+    public boolean alive() {
         Process started = process;
         return started != null && started.isAlive();
     }
 
     /** Returns the ID of the process, which must have been started. */
-    long pid() {
+    public long pid() {
         Process started = process;
         if (started == null) {
             throw new IllegalStateException(name + " is not running");
@@ -278,17 +278,17 @@ public final class NodeProcess {
     }
 
     /** Runs a console command. Returns null if the node does not answer. */
-    AdminSocket.@Nullable Answer tryCommand(String... words) {
+    public AdminSocket.@Nullable Answer tryCommand(String... words) {
         return AdminSocket.execute(directory, "", words);
     }
 
     /** Runs a console command that must succeed, and returns its output. */
-    String command(String... words) {
+    public String command(String... words) {
         return commandWithInput("", words);
     }
 
     /** Runs a command that lists cluster state, and retries while the node reports that its state may be stale. */
-    String list(String... words) {
+    public String list(String... words) {
         return Await.until(Await.TIMEOUT, () -> name + " lists up-to-date state: " + tryCommand(words), () -> {
             String output = command(words);
             // Older releases word the warning about stale data differently.
@@ -299,7 +299,7 @@ public final class NodeProcess {
     }
 
     /** Like {@link #command}, with {@code input} as the command's standard input. */
-    String commandWithInput(String input, String... words) {
+    public String commandWithInput(String input, String... words) {
         AdminSocket.Answer answer = AdminSocket.execute(directory, input, words);
         if (answer == null || !answer.succeeded()) {
             throw new AssertionError(
@@ -309,19 +309,19 @@ public final class NodeProcess {
     }
 
     /** Returns the state that {@code xmpp cluster status} reports, or "GONE" if the node does not answer. */
-    String state() {
+    public String state() {
         AdminSocket.Answer answer = tryCommand("xmpp", "cluster", "status", "--json");
         Matcher state = STATE.matcher(answer == null ? "" : answer.text());
         return state.find() ? state.group(1) : "GONE";
     }
 
     /** Returns the matching log lines, in order. */
-    List<String> logged(String regex) {
+    public List<String> logged(String regex) {
         Pattern pattern = Pattern.compile(regex);
         return lines.stream().filter(line -> pattern.matcher(line).find()).toList();
     }
 
-    String awaitLogged(String regex, Duration limit) {
+    public String awaitLogged(String regex, Duration limit) {
         return Await.until(limit, () -> name + " logs " + regex + "; its log:\n" + tail(), () -> {
             List<String> found = logged(regex);
             return found.isEmpty() ? null : found.get(found.size() - 1);
@@ -329,30 +329,30 @@ public final class NodeProcess {
     }
 
     /** Sends SIGKILL and waits for the process to exit. */
-    void kill() throws InterruptedException {
+    public void kill() throws InterruptedException {
         end(true);
     }
 
     /** Sends SIGTERM and waits for the process to exit. */
-    void stop() throws InterruptedException {
+    public void stop() throws InterruptedException {
         end(false);
     }
 
     /** Pauses the process with SIGSTOP. */
-    void freeze() throws IOException, InterruptedException {
+    public void freeze() throws IOException, InterruptedException {
         signal("STOP");
     }
 
-    void thaw() throws IOException, InterruptedException {
+    public void thaw() throws IOException, InterruptedException {
         signal("CONT");
     }
 
     /** Sends SIGHUP, which makes the node reload its certificates. */
-    void hangUp() throws IOException, InterruptedException {
+    public void hangUp() throws IOException, InterruptedException {
         signal("HUP");
     }
 
-    String tail() {
+    public String tail() {
         int from = Math.max(0, lines.size() - 40);
         return String.join("\n", lines.subList(from, lines.size()));
     }

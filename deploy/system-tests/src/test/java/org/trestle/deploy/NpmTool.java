@@ -11,14 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Runs the tools that npm has installed for the tests. */
-final class NpmTool {
+public final class NpmTool {
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    static final Path FOLDER = ROOT.resolve("deploy/system-tests/src/test/javascript");
+    public static final Path FOLDER = ROOT.resolve("deploy/system-tests/src/test/javascript");
 
     private NpmTool() {}
 
     /** Runs a tool that must succeed. Skips the test if the tool is not installed. */
-    static void run(String tool, String... arguments) throws Exception {
+    public static void run(String tool, String... arguments) throws Exception {
         Path program = FOLDER.resolve("node_modules/.bin").resolve(tool);
         assumeTrue(
                 Files.isExecutable(program),
@@ -29,12 +29,12 @@ final class NpmTool {
     }
 
     /** Runs a test script and returns its output. */
-    static String script(String name, File input) throws Exception {
+    public static String script(String name, File input) throws Exception {
         return run(input, List.of("node", FOLDER.resolve(name).toString()));
     }
 
     /** Runs test files with the test runner of Node.js. */
-    static void test(String... names) throws Exception {
+    public static void test(String... names) throws Exception {
         List<String> command = new ArrayList<>(List.of("node", "--test"));
         for (String name : names) {
             command.add(FOLDER.resolve(name).toString());

@@ -27,7 +27,7 @@ public final class PageScript {
     }
 
     /** Skips the test, with the reason, if no browser is available. */
-    static void need() {
+    public static void need() {
         Programs.need("chromium", "node");
         assumeTrue(
                 Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")),
@@ -35,7 +35,7 @@ public final class PageScript {
     }
 
     /** Runs the script and returns the passed and failed steps, in order. */
-    static List<String> run(
+    public static List<String> run(
             String script, Map<String, String> environment, Map<String, Action> actions, String... arguments)
             throws Exception {
         return run(List.of(), script, environment, actions, arguments);

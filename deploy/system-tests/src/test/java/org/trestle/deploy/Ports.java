@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Random;
 
 /** Finds free ports. Concurrent test JVMs use separate ranges, all below the nodes' relay ports. */
-final class Ports {
+public final class Ports {
     private static final int FIRST = 10_000;
     private static final int EACH = 2_000;
     private static final int FORK = Integer.parseInt(System.getProperty("trestle.fork", "1")) % 5;
@@ -16,7 +16,7 @@ final class Ports {
     private Ports() {}
 
     /** Returns the first of {@code count} consecutive ports that are free for TCP and UDP on all given addresses. */
-    static int free(int count, List<String> addresses) throws IOException {
+    public static int free(int count, List<String> addresses) throws IOException {
         Random random = new Random();
         for (int attempt = 0; attempt < 50; attempt++) {
             int base = FIRST + FORK * EACH + random.nextInt(EACH / count) * count;

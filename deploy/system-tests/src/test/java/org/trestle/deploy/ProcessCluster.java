@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes, usually three, that form a cluster through the console commands. */
-final class ProcessCluster implements AutoCloseable {
-    static final String DOMAIN = "trestle.test";
+public final class ProcessCluster implements AutoCloseable {
+    public static final String DOMAIN = "trestle.test";
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
     private static final Duration PORT_DELAY = Duration.ofSeconds(10);
@@ -33,19 +33,19 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Creates nodes on 127.0.0.1 to 127.0.0.3, with free ports. */
-    static ProcessCluster onLoopback() throws IOException {
+    public static ProcessCluster onLoopback() throws IOException {
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1", "127.0.0.2", "127.0.0.3"));
         return of(base, i -> "127.0.0." + i, i -> List.of());
     }
 
     /** Creates nodes 1 to 3. {@code wrapper} supplies the command prefix for each node's process. */
-    static ProcessCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
+    public static ProcessCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
             throws IOException {
         return of(3, base, address, wrapper);
     }
 
     /** Creates nodes 1 to {@code count}. */
-    static ProcessCluster of(int count, int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
+    public static ProcessCluster of(int count, int base, IntFunction<String> address, IntFunction<List<String>> wrapper)
             throws IOException {
         Path directory = Files.createTempDirectory(
                 "trestle-it-"); // The path must be short, because a socket path is limited to 107 characters.
@@ -58,32 +58,32 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Gives all nodes the product's timeouts, from their next start. */
-    ProcessCluster withDefaultTimeouts() {
+    public ProcessCluster withDefaultTimeouts() {
         nodes.forEach(NodeProcess::useDefaultTimeouts);
         return this;
     }
 
     /** Gives all nodes {@link NodeProcess#CHEAP_JAVA}, from their next start. */
-    ProcessCluster withCheapJava() {
+    public ProcessCluster withCheapJava() {
         nodes.forEach(NodeProcess::withCheapJava);
         return this;
     }
 
     /** Like {@link #withCheapJava}, but keeps the shipped options with {@code -Dtrestle.shipped=true}, as in the release check. */
-    ProcessCluster withCheapJavaUnlessShipped() {
+    public ProcessCluster withCheapJavaUnlessShipped() {
         return Boolean.getBoolean("trestle.shipped") ? this : withCheapJava();
     }
 
-    NodeProcess node(int number) {
+    public NodeProcess node(int number) {
         return nodes.get(number - 1);
     }
 
-    List<NodeProcess> nodes() {
+    public List<NodeProcess> nodes() {
         return nodes;
     }
 
     /** Starts the nodes and forms a cluster for the test domain. */
-    void form(String... joinOptions) throws IOException {
+    public void form(String... joinOptions) throws IOException {
         for (NodeProcess node : nodes) {
             node.start();
         }
@@ -95,7 +95,7 @@ final class ProcessCluster implements AutoCloseable {
         awaitHealthy();
     }
 
-    void join(NodeProcess newcomer, NodeProcess member, String... options) {
+    public void join(NodeProcess newcomer, NodeProcess member, String... options) {
         Matcher token = TOKEN.matcher(member.command("xmpp", "cluster", "invite"));
         if (!token.find()) {
             throw new AssertionError("no token in the answer to invite");
@@ -107,7 +107,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Waits until every node is ready and reports all nodes as up, all but a witness as peers, and a leader. */
-    void awaitHealthy() {
+    public void awaitHealthy() {
         int count = nodes.size();
         long servers = nodes.stream().filter(node -> !node.isWitness()).count();
         for (NodeProcess node : nodes) {
@@ -128,11 +128,11 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Returns the peer lines of {@code xmpp cluster status}. */
-    static List<String> peers(String status) {
+    public static List<String> peers(String status) {
         return PEER.matcher(status).results().map(line -> line.group()).toList();
     }
 
-    String status(NodeProcess node) {
+    public String status(NodeProcess node) {
         AdminSocket.Answer answer = node.tryCommand("xmpp", "cluster", "status");
         return answer == null ? "no answer" : answer.text();
     }
@@ -141,7 +141,7 @@ final class ProcessCluster implements AutoCloseable {
      * Waits until {@code xmpp cluster journal} on every node reports how {@code node} ended, in the line of its term or
      * in a separate line.
      */
-    void awaitJournalEntry(NodeProcess node, String end) {
+    public void awaitJournalEntry(NodeProcess node, String end) {
         Pattern received =
                 Pattern.compile("(?m)^(term \\d+  " + node + " led from .*; it|  \\S+  " + node + ") " + end);
         for (NodeProcess each : nodes) {
@@ -153,12 +153,12 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    NodeProcess leader() {
+    public NodeProcess leader() {
         return Await.until(LIMIT, () -> "a leader", this::leaderNow);
     }
 
     /** Returns any follower. */
-    NodeProcess follower() {
+    public NodeProcess follower() {
         NodeProcess leader = leader();
         return nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
     }
@@ -172,7 +172,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Waits for another leader without querying {@code except}, which may be paused. */
-    NodeProcess leaderExcept(NodeProcess except, Duration limit) {
+    public NodeProcess leaderExcept(NodeProcess except, Duration limit) {
         return Await.until(
                 limit,
                 () -> "a leader other than " + except,
@@ -183,16 +183,16 @@ final class ProcessCluster implements AutoCloseable {
                         .orElse(null));
     }
 
-    void addUser(String name, String password) {
+    public void addUser(String name, String password) {
         node(2).commandWithInput(password + "\n", "xmpp", "user", "add", name + "@" + DOMAIN, "--password-file", "-");
     }
 
     /** Adds a call bridge and returns its secret. */
-    String addBridge(String name) {
+    public String addBridge(String name) {
         return addBridge(node(3), name);
     }
 
-    String addBridge(NodeProcess node, String name) {
+    public String addBridge(NodeProcess node, String name) {
         Matcher secret = SECRET.matcher(node.command("xmpp", "callbridge", "add", name));
         if (!secret.find()) {
             throw new AssertionError("no secret in the answer to callbridge add");
@@ -200,7 +200,7 @@ final class ProcessCluster implements AutoCloseable {
         return secret.group(1);
     }
 
-    InetSocketAddress components(int node) {
+    public InetSocketAddress components(int node) {
         return new InetSocketAddress(node(node).address(), node(node).componentPort());
     }
 
@@ -220,7 +220,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Assumptions;
 /** Checks for external programs that tests depend on. */
 public final class Programs {
     /** The interpreter that sees Debian's packages, regardless of the path. */
-    static final String PYTHON = "/usr/bin/python3";
+    public static final String PYTHON = "/usr/bin/python3";
 
     private Programs() {}
 
-    static boolean has(String name) {
+    public static boolean has(String name) {
         String path = System.getenv("PATH");
         return path != null
                 && Arrays.stream(path.split(File.pathSeparator))
@@ -24,14 +24,14 @@ public final class Programs {
     }
 
     /** Like {@link #need}, but with CI=true a missing program fails the test. */
-    static void needInCi(String name) {
+    public static void needInCi(String name) {
         assertTrue(
                 has(name) || !"true".equals(System.getenv("CI")), name + " is missing, although .ci/run installs it");
         need(name);
     }
 
     /** Skips the test, with the reason, if the system's Python cannot import the module. */
-    static void needPythonModule(String module) throws IOException, InterruptedException {
+    public static void needPythonModule(String module) throws IOException, InterruptedException {
         Assumptions.assumeTrue(
                 Files.isExecutable(Path.of(PYTHON))
                         && Shell.tryRun(PYTHON, "-c", "import " + module).exit() == 0,

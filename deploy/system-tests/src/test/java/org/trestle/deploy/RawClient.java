@@ -36,23 +36,23 @@ public final class RawClient implements AutoCloseable {
     }
 
     /** Wraps an open connection, such as one that a mock server has accepted. */
-    RawClient(Socket accepted) {
+    public RawClient(Socket accepted) {
         this.socket = accepted;
     }
 
     /** Connects to the port for other servers with direct TLS. */
-    static RawClient server(NodeProcess node, int port, String source) throws IOException {
+    public static RawClient server(NodeProcess node, int port, String source) throws IOException {
         return new RawClient(
                 new DirectTls("xmpp-server").createSocket(), source, new InetSocketAddress(node.address(), port));
     }
 
     /** Connects without TLS from the given source address. */
-    static RawClient plain(NodeProcess node, int port, String source) throws IOException {
+    public static RawClient plain(NodeProcess node, int port, String source) throws IOException {
         return new RawClient(new Socket(), source, new InetSocketAddress(node.address(), port));
     }
 
     /** Connects to the client port with direct TLS. */
-    static RawClient tls(NodeProcess node, String source) throws IOException {
+    public static RawClient tls(NodeProcess node, String source) throws IOException {
         return new RawClient(
                 new DirectTls("xmpp-client").createSocket(),
                 source,
@@ -119,7 +119,7 @@ public final class RawClient implements AutoCloseable {
     }
 
     /** Like {@link #await(String)}, for a single tag. It does not search large content again after each read. */
-    String awaitTag(Pattern tag) throws IOException {
+    public String awaitTag(Pattern tag) throws IOException {
         return await(tag, true);
     }
 

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A code block of the manual with the output of real programs. It follows a comment with "recorded:" and its name. */
-record RecordedExample(String name, String text) {
+public record RecordedExample(String name, String text) {
     /** The groups are the opening lines, their indentation, the name and the text. */
     private static final Pattern BLOCK =
             Pattern.compile("(?ms)^(( *)<!-- recorded: ([\\w-]+) -->\n *```\\w+\n)(.*?)(?=^ *```$)");
@@ -42,7 +42,7 @@ record RecordedExample(String name, String text) {
     static final Set<String> OF_DEPLOYMENTS = Set.of("playbook-recap", "kubernetes-quorum");
 
     /** Compares this output with the example of the same name. With {@code -Dtrestle.golden=write}, it first updates the page. */
-    void verify(Path page) throws IOException {
+    public void verify(Path page) throws IOException {
         if ("write".equals(System.getProperty("trestle.golden"))) {
             Files.writeString(page, replaceAll(Files.readString(page), Map.of(name, text)));
         }

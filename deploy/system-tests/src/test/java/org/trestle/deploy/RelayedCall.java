@@ -40,7 +40,7 @@ public final class RelayedCall implements AutoCloseable {
         this.socket = socket;
     }
 
-    static RelayedCall open(NodeProcess node, String user, String password) throws IOException {
+    public static RelayedCall open(NodeProcess node, String user, String password) throws IOException {
         return open(node.address(), node.turnPort(), user, password);
     }
 
@@ -120,7 +120,7 @@ public final class RelayedCall implements AutoCloseable {
     }
 
     /** Binds a channel to a port of 127.0.0.1, which sends nothing to that port. Returns the error code, or 0. */
-    int bindChannelToLoopback(int port) throws IOException {
+    public int bindChannelToLoopback(int port) throws IOException {
         return bindChannel("127.0.0.1", port);
     }
 
@@ -150,8 +150,7 @@ public final class RelayedCall implements AutoCloseable {
     }
 
     /** Returns the alternate server, or null. */
-    @Nullable
-    InetSocketAddress alternate() {
+    public @Nullable InetSocketAddress alternate() {
         return alternate;
     }
 

@@ -15,7 +15,7 @@ import org.trestle.testing.SkipPolicy;
  * The earlier releases, which tests build from their commits. All checkouts of a user share the distributions and
  * packages in {@code ~/.cache/trestle-released-builds}; concurrent tests wait for the first one to finish a build.
  */
-enum ReleasedBuild {
+public enum ReleasedBuild {
     V0_1_0("b93d099"),
     V0_2_0("f69d8dc0"),
     V0_3_0("69846306"),
@@ -24,7 +24,7 @@ enum ReleasedBuild {
     V1_2_0("ccea2428"),
     V1_3_0("ecafed2a");
 
-    static final ReleasedBuild LAST = V1_3_0;
+    public static final ReleasedBuild LAST = V1_3_0;
 
     private final String commit;
 
@@ -43,7 +43,7 @@ enum ReleasedBuild {
     }
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */
-    boolean isAvailable() throws InterruptedException {
+    public boolean isAvailable() throws InterruptedException {
         try {
             Shell.run("git", "cat-file", "-e", commit + "^{commit}");
             return true;
@@ -55,17 +55,17 @@ enum ReleasedBuild {
     }
 
     /** Returns the directory of the distribution. */
-    Path distribution() throws IOException, InterruptedException {
+    public Path distribution() throws IOException, InterruptedException {
         return built().resolve("trestle");
     }
 
     /** Returns the Debian package. */
-    Path debian() throws IOException, InterruptedException {
+    public Path debian() throws IOException, InterruptedException {
         return debian(built());
     }
 
     /** Returns the Debian package in a build's target directory. */
-    static Path debian(Path target) throws IOException {
+    public static Path debian(Path target) throws IOException {
         try (Stream<Path> files = Files.list(target)) {
             return files.filter(file -> file.toString().endsWith("_all.deb"))
                     .findFirst()

@@ -18,7 +18,7 @@ import org.trestle.deploy.bridge.NumberedStanzaFlow;
  * Three users and two call bridges that exchange messages continuously while each node in turn is drained and
  * restarted.
  */
-final class RestartTraffic implements AutoCloseable {
+public final class RestartTraffic implements AutoCloseable {
     private static final List<String> USERS = List.of("alice", "bob", "carol");
     private static final long EVERY_MILLIS = 20;
 
@@ -31,7 +31,7 @@ final class RestartTraffic implements AutoCloseable {
     private int turn;
 
     /** Starts the traffic once all clients are connected. */
-    RestartTraffic(ProcessCluster cluster) {
+    public RestartTraffic(ProcessCluster cluster) {
         this.cluster = cluster;
         for (String name : USERS) {
             cluster.addUser(name, name);
@@ -63,7 +63,7 @@ final class RestartTraffic implements AutoCloseable {
     }
 
     /** Drains and restarts a node, and waits until the cluster has recovered. */
-    void restart(NodeProcess node) throws Exception {
+    public void restart(NodeProcess node) throws Exception {
         drain(node);
         assertNotEquals("LEADER", node.state());
         node.stop();
@@ -73,7 +73,7 @@ final class RestartTraffic implements AutoCloseable {
     }
 
     /** Retries while the previous node is still marked as draining. Older releases word that refusal differently. */
-    static void drain(NodeProcess node) {
+    public static void drain(NodeProcess node) {
         Await.until(Await.TIMEOUT, () -> node.name() + " is drained", () -> {
             AdminSocket.Answer answer = node.tryCommand("node", "drain", "--wait", "90");
             boolean early = answer != null
@@ -88,7 +88,7 @@ final class RestartTraffic implements AutoCloseable {
     }
 
     /** Stops the traffic, and waits until each message has been delivered or returned. */
-    void assertNothingLost(String what) throws InterruptedException {
+    public void assertNothingLost(String what) throws InterruptedException {
         timer.shutdown();
         assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
         bridges.stopSending();

@@ -8,9 +8,9 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Rolls a running cluster back to a backup, after {@code leaver} has left a room and {@code joiner} has joined it. */
-record Rollback(JoinLeaveRoomClient leaver, JoinLeaveRoomClient joiner, Path directory, HistoryFile history) {
+public record Rollback(JoinLeaveRoomClient leaver, JoinLeaveRoomClient joiner, Path directory, HistoryFile history) {
 
-    void run(NodeProcess node) throws IOException, InterruptedException {
+    public void run(NodeProcess node) throws IOException, InterruptedException {
         join(leaver);
         Path file = directory.resolve("history.bak");
         Files.deleteIfExists(file);
@@ -23,7 +23,7 @@ record Rollback(JoinLeaveRoomClient leaver, JoinLeaveRoomClient joiner, Path dir
         history.write("director", node.name(), EventType.ROLLED_BACK);
     }
 
-    void finish() {
+    public void finish() {
         leave(joiner);
     }
 

@@ -14,10 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An OpenLDAP server on loopback, with its data in a temporary directory and a certificate for {@code localhost}. */
-final class Slapd implements AutoCloseable {
-    static final String BASE = "dc=example,dc=com";
-    static final String SERVICE_DN = "cn=trestle," + BASE;
-    static final String SERVICE_PASSWORD = "the service account's secret";
+public final class Slapd implements AutoCloseable {
+    public static final String BASE = "dc=example,dc=com";
+    public static final String SERVICE_DN = "cn=trestle," + BASE;
+    public static final String SERVICE_PASSWORD = "the service account's secret";
 
     /** The password policy of all users, if a test adds this entry. */
     static final String DEFAULT_POLICY_DN = "cn=default," + BASE;
@@ -32,7 +32,7 @@ final class Slapd implements AutoCloseable {
     private final int port;
     private @Nullable Process process;
 
-    Slapd(Path directory) throws Exception {
+    public Slapd(Path directory) throws Exception {
         this.directory = directory;
         this.port = Ports.free(2, List.of("127.0.0.1"));
         run(
@@ -93,7 +93,7 @@ final class Slapd implements AutoCloseable {
     }
 
     /** Returns the URL of the port that offers StartTLS. */
-    String url() {
+    public String url() {
         return "ldap://localhost:" + port;
     }
 
@@ -101,7 +101,7 @@ final class Slapd implements AutoCloseable {
         return "ldaps://localhost:" + (port + 1);
     }
 
-    Path certificate() {
+    public Path certificate() {
         return directory.resolve("server.crt");
     }
 
@@ -131,7 +131,7 @@ final class Slapd implements AutoCloseable {
     }
 
     /** Applies LDIF records as the administrator. A record without a change type adds its entry. */
-    void modify(String ldif) throws Exception {
+    public void modify(String ldif) throws Exception {
         run(ldif, "ldapmodify", "-a", "-x", "-H", "ldap://127.0.0.1:" + port, "-D", ADMIN_DN, "-w", ADMIN_PASSWORD);
     }
 

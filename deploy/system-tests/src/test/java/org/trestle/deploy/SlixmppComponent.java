@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A component (XEP-0114) that is built with slixmpp, running as a process. */
-final class SlixmppComponent implements AutoCloseable {
+public final class SlixmppComponent implements AutoCloseable {
     /** Receives the stanzas in the order in which the component has read them. */
-    interface Listener {
+    public interface Listener {
         void received(String from, String type, String id);
     }
 
@@ -21,7 +21,7 @@ final class SlixmppComponent implements AutoCloseable {
     private final PrintStream input;
     private final List<String> events = new CopyOnWriteArrayList<>();
 
-    SlixmppComponent(int port, String domain, String secret, Listener listener) throws IOException {
+    public SlixmppComponent(int port, String domain, String secret, Listener listener) throws IOException {
         String script = Path.of("system-tests/src/test/python/component.py")
                 .toAbsolutePath()
                 .toString();
@@ -59,7 +59,7 @@ final class SlixmppComponent implements AutoCloseable {
         return List.copyOf(events);
     }
 
-    void await(String event) {
+    public void await(String event) {
         Await.untilTrue(
                 Await.TIMEOUT, () -> "the component prints " + event + ": " + events, () -> events.contains(event));
     }

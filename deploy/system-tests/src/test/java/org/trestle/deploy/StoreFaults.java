@@ -23,7 +23,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /** The faults of a history that endanger the copies of the store: damaged pages and rebuilds. */
-final class StoreFaults {
+public final class StoreFaults {
 
     private static final int PAGE_BYTES = 4_096;
     private static final List<String> TABLES = List.of("records", "entries", "keyed");
@@ -32,7 +32,7 @@ final class StoreFaults {
     private StoreFaults() {}
 
     /** Stops a node, hides rows of a table by clearing one bit, and waits until the restarted node has noticed. */
-    static void damagePage(NodeProcess node, Random random) throws IOException, InterruptedException {
+    public static void damagePage(NodeProcess node, Random random) throws IOException, InterruptedException {
         node.stop();
         clearBitInCellCount(storeFile(node), TABLES.get(random.nextInt(TABLES.size())));
         int reports = node.logged(DAMAGE_FOUND).size();
@@ -44,7 +44,7 @@ final class StoreFaults {
     }
 
     /** Overwrites a text in the store of a stopped node. */
-    static void overwrite(NodeProcess node, String text) throws IOException {
+    public static void overwrite(NodeProcess node, String text) throws IOException {
         Path file = storeFile(node);
         String content = Files.readString(file, StandardCharsets.ISO_8859_1);
         assertTrue(content.contains(text), text);
@@ -87,7 +87,7 @@ final class StoreFaults {
     }
 
     /** Runs {@code xmpp store rebuild} on all nodes at once. At least one must begin, and the others change nothing. */
-    static void rebuildEverywhere(ProcessCluster cluster) throws InterruptedException {
+    public static void rebuildEverywhere(ProcessCluster cluster) throws InterruptedException {
         awaitCompleteCopies(cluster);
         List<Callable<String>> commands = new ArrayList<>();
         for (NodeProcess node : cluster.nodes()) {
@@ -112,7 +112,7 @@ final class StoreFaults {
                 answers::toString);
     }
 
-    static void awaitCompleteCopies(ProcessCluster cluster) {
+    public static void awaitCompleteCopies(ProcessCluster cluster) {
         cluster.awaitHealthy();
         NodeProcess node = cluster.node(1);
         Await.untilTrue(
@@ -122,7 +122,7 @@ final class StoreFaults {
     }
 
     /** Waits for the repairs, and verifies under the running traffic that a node's digests match both other copies. */
-    static void verifyCopies(ProcessCluster cluster, int number) {
+    public static void verifyCopies(ProcessCluster cluster, int number) {
         awaitCompleteCopies(cluster);
         NodeProcess node = cluster.node(number);
         // A member that lags is not compared, which is no failure. A difference makes the command fail.

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 /** Archives and profiles survive a kill, the loss of a node's files, leaving the cluster, a rollback and a restore. */
 @Timeout(400)
 @Tag("system")
-final class StoreIT {
+public final class StoreIT {
     private static final String ALICE = "alice@" + ProcessCluster.DOMAIN;
     private static final int MESSAGES = 20;
 
@@ -101,7 +101,7 @@ final class StoreIT {
                 () -> node.command("xmpp", "store", "status").contains("3 of 3 copies complete"));
     }
 
-    static void chat(NodeProcess node, int messages) throws Exception {
+    public static void chat(NodeProcess node, int messages) throws Exception {
         try (TestClient alice = TestClient.login(node, "alice", "secret", "writer");
                 TestClient bob = TestClient.login(node, "bob", "secret", "reader")) {
             VCard card = new VCard();
@@ -115,7 +115,7 @@ final class StoreIT {
     }
 
     /** Returns the ID, time and body of each message in Alice's archive, and then her nickname. */
-    static List<String> content(NodeProcess node) throws Exception {
+    public static List<String> content(NodeProcess node) throws Exception {
         try (TestClient alice = TestClient.login(node, "alice", "secret", "reader")) {
             List<String> content = new ArrayList<>();
             MamManager archive = MamManager.getInstanceFor(alice.connection());

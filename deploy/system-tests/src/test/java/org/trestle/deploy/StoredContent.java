@@ -18,9 +18,9 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A user who publishes PEP items and uploads files while a history is recorded, and later reads them through each node. */
-final class StoredContent {
-    static final String USER = "keeper";
-    static final String PASSWORD = "password of keeper";
+public final class StoredContent {
+    public static final String USER = "keeper";
+    public static final String PASSWORD = "password of keeper";
 
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     private static final String NOTES = "urn:example:notes";
@@ -31,13 +31,13 @@ final class StoredContent {
     private final Random random;
     private final List<String> paths = new ArrayList<>();
 
-    StoredContent(HistoryFile history, long seed) {
+    public StoredContent(HistoryFile history, long seed) {
         this.history = history;
         this.random = new Random(seed);
     }
 
     /** Logs in, and stores one PEP item and one file. It retries, because a slow host can fence a node at any time. */
-    void store(NodeProcess node) {
+    public void store(NodeProcess node) {
         int number = paths.size();
         byte[] content = new byte[UPLOAD_BYTES];
         random.nextBytes(content);
@@ -53,7 +53,7 @@ final class StoredContent {
     }
 
     /** Records what the node returns for everything that was stored. */
-    void read(NodeProcess node) {
+    public void read(NodeProcess node) {
         for (int i = 0; i < paths.size(); i++) {
             String path = paths.get(i);
             history.write(USER, node.name(), EventType.FINDS, "upload-" + i, retry(node + " serves " + path, () -> {

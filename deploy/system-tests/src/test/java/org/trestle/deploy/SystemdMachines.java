@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /** Three minimal Debian machines with systemd, needrestart and Docker's bridge, and without Java. */
-final class SystemdMachines implements AutoCloseable {
-    static final List<Integer> ALL = List.of(1, 2, 3);
+public final class SystemdMachines implements AutoCloseable {
+    public static final List<Integer> ALL = List.of(1, 2, 3);
 
     /** The command prefix that keeps the variables of this host out of a machine. */
     static final List<String> ENVIRONMENT =
@@ -25,12 +25,12 @@ final class SystemdMachines implements AutoCloseable {
     private final Map<Integer, Machine> machines = new HashMap<>();
     private final Map<Integer, TestResources> resources = new HashMap<>();
 
-    SystemdMachines(Namespaces network, Path scratch) {
+    public SystemdMachines(Namespaces network, Path scratch) {
         this.network = network;
         this.scratch = scratch;
     }
 
-    void bootAll() throws IOException, InterruptedException {
+    public void bootAll() throws IOException, InterruptedException {
         for (int node : ALL) {
             network.addDockerBridge(node);
             network.addDefaultRoute(node);
@@ -63,7 +63,7 @@ final class SystemdMachines implements AutoCloseable {
     }
 
     /** Copies a file into the machine's root directory. */
-    void copy(int node, Path file) throws IOException {
+    public void copy(int node, Path file) throws IOException {
         Files.copy(file, machines.get(node).root().resolve(file.getFileName()));
     }
 
@@ -81,7 +81,7 @@ final class SystemdMachines implements AutoCloseable {
     }
 
     /** Runs a shell command that must succeed, and returns its output. */
-    String run(int node, String command) throws IOException, InterruptedException {
+    public String run(int node, String command) throws IOException, InterruptedException {
         Shell.Result result = tryRun(node, command);
         if (result.exit() != 0) {
             throw new AssertionError("node" + node + "# " + command + "\n" + result.text()

@@ -31,7 +31,7 @@ import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.stringprep.XmppStringprepException;
 
 /** A Smack client that requires STARTTLS and accepts any certificate. */
-final class TestClient implements AutoCloseable {
+public final class TestClient implements AutoCloseable {
     private final XMPPTCPConnection connection;
     private final List<Stanza> received = new CopyOnWriteArrayList<>();
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -41,19 +41,19 @@ final class TestClient implements AutoCloseable {
         this.connection = connection;
     }
 
-    static TestClient login(NodeProcess node, String user, String password, String resource)
+    public static TestClient login(NodeProcess node, String user, String password, String resource)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(node, user, password, resource, null);
     }
 
-    static TestClient login(InetSocketAddress node, String domain, String user, String password)
+    public static TestClient login(InetSocketAddress node, String domain, String user, String password)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(
                 settings(node, user, password, "test").setXmppDomain(domain).build());
     }
 
     /** Logs in with direct TLS (XEP-0368) on the port that clients share with the relay. */
-    static TestClient loginOnSharedPort(NodeProcess node, String user, String password, String resource)
+    public static TestClient loginOnSharedPort(NodeProcess node, String user, String password, String resource)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(settings(node, user, password, resource)
                 .setPort(node.sharedPort())
@@ -63,7 +63,8 @@ final class TestClient implements AutoCloseable {
     }
 
     /** @param mechanism the only SASL mechanism to use, or null to let Smack choose */
-    static TestClient login(NodeProcess node, String user, String password, String resource, @Nullable String mechanism)
+    public static TestClient login(
+            NodeProcess node, String user, String password, String resource, @Nullable String mechanism)
             throws IOException, SmackException, XMPPException, InterruptedException {
         XMPPTCPConnectionConfiguration.Builder settings = settings(node, user, password, resource);
         if (mechanism != null) {
@@ -73,7 +74,7 @@ final class TestClient implements AutoCloseable {
     }
 
     /** Logs in with stream management (XEP-0198), which {@link #acknowledged} requires. */
-    static TestClient loginManaged(NodeProcess node, String user, String password, String resource)
+    public static TestClient loginManaged(NodeProcess node, String user, String password, String resource)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(settings(node, user, password, resource).build(), true);
     }
@@ -129,20 +130,20 @@ final class TestClient implements AutoCloseable {
         return client;
     }
 
-    XMPPTCPConnection connection() {
+    public XMPPTCPConnection connection() {
         return connection;
     }
 
-    String jid() {
+    public String jid() {
         return connection.getUser().toString();
     }
 
-    BareJid bare() {
+    public BareJid bare() {
         return connection.getUser().asBareJid();
     }
 
     /** Returns the roster, which the first call loads. From then on, subscription requests are approved. */
-    Roster roster() throws SmackException, InterruptedException {
+    public Roster roster() throws SmackException, InterruptedException {
         Roster roster = Roster.getInstanceFor(connection);
         roster.setSubscriptionMode(Roster.SubscriptionMode.accept_all);
         if (!roster.isLoaded()) {
@@ -151,7 +152,7 @@ final class TestClient implements AutoCloseable {
         return roster;
     }
 
-    void awaitSubscribedBothWays(BareJid contact) throws Exception {
+    public void awaitSubscribedBothWays(BareJid contact) throws Exception {
         Roster roster = roster();
         Await.untilTrue(
                 Await.TIMEOUT,
@@ -162,7 +163,7 @@ final class TestClient implements AutoCloseable {
                 });
     }
 
-    void awaitAvailable(BareJid contact) throws Exception {
+    public void awaitAvailable(BareJid contact) throws Exception {
         Roster roster = roster();
         Await.untilTrue(
                 Await.TIMEOUT,
@@ -170,7 +171,7 @@ final class TestClient implements AutoCloseable {
                 () -> roster.getPresence(contact).isAvailable());
     }
 
-    void message(String to, String body) throws Exception {
+    public void message(String to, String body) throws Exception {
         connection.sendStanza(StanzaBuilder.buildMessage()
                 .to(JidCreate.from(to))
                 .ofType(Message.Type.chat)
@@ -179,7 +180,7 @@ final class TestClient implements AutoCloseable {
     }
 
     /** Sends a chat message with an ID that identifies it, also in an error response. */
-    void messageWithId(String to, String id) throws Exception {
+    public void messageWithId(String to, String id) throws Exception {
         connection.sendStanza(StanzaBuilder.buildMessage(id)
                 .to(JidCreate.from(to))
                 .ofType(Message.Type.chat)
@@ -188,7 +189,7 @@ final class TestClient implements AutoCloseable {
     }
 
     /** Returns the IDs of the received messages, including errors and duplicates. */
-    List<String> ids() {
+    public List<String> ids() {
         return received.stream()
                 .filter(stanza -> stanza instanceof Message message && message.getStanzaId() != null)
                 .map(Stanza::getStanzaId)
@@ -196,18 +197,18 @@ final class TestClient implements AutoCloseable {
     }
 
     /** Returns the IDs of the messages that the server has acknowledged. */
-    Set<String> acknowledged() {
+    public Set<String> acknowledged() {
         return Set.copyOf(acknowledged);
     }
 
-    void presence(String to, Presence.Type type) throws Exception {
+    public void presence(String to, Presence.Type type) throws Exception {
         connection.sendStanza(StanzaBuilder.buildPresence()
                 .to(JidCreate.from(to))
                 .ofType(type)
                 .build());
     }
 
-    <T extends Stanza> T await(String what, Class<T> kind, Predicate<T> wanted) {
+    public <T extends Stanza> T await(String what, Class<T> kind, Predicate<T> wanted) {
         return Await.until(
                 Await.TIMEOUT,
                 () -> user() + " receives " + what + "; received: " + received,
@@ -219,27 +220,27 @@ final class TestClient implements AutoCloseable {
                         .orElse(null));
     }
 
-    Message awaitBody(String body) {
+    public Message awaitBody(String body) {
         return await("\"" + body + "\"", Message.class, message -> body.equals(message.getBody()));
     }
 
-    long count(String body) {
+    public long count(String body) {
         return received.stream()
                 .filter(stanza -> stanza instanceof Message message && body.equals(message.getBody()))
                 .count();
     }
 
     /** Waits until the connection ends, and returns Smack's message, which includes the stream error. */
-    String awaitEnd(Duration limit) throws Exception {
+    public String awaitEnd(Duration limit) throws Exception {
         return ended.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    boolean open() {
+    public boolean open() {
         return connection.isConnected();
     }
 
     /** Drops the connection without closing the stream. */
-    void cut() {
+    public void cut() {
         connection.instantShutdown();
     }
 
@@ -255,7 +256,7 @@ final class TestClient implements AutoCloseable {
         return String.valueOf(connection.getConfiguration().getUsername());
     }
 
-    static org.jxmpp.jid.Jid jid(String text) throws XmppStringprepException {
+    public static org.jxmpp.jid.Jid jid(String text) throws XmppStringprepException {
         return JidCreate.from(text);
     }
 
@@ -272,7 +273,7 @@ final class TestClient implements AutoCloseable {
     }
 
     /** Accepts the nodes' self-signed certificates. The tests check only that TLS is used. */
-    static final class AnyCertificate implements X509TrustManager {
+    public static final class AnyCertificate implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
 

@@ -21,10 +21,10 @@ import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /** An XEP-0114 component on a plain socket, which acts as a call bridge. */
-final class TestComponent implements AutoCloseable {
+public final class TestComponent implements AutoCloseable {
 
     /** A received stanza, with its name, its standard attributes and all its text content. */
-    record Received(
+    public record Received(
             String name,
             @Nullable String type,
             @Nullable String from,
@@ -53,12 +53,12 @@ final class TestComponent implements AutoCloseable {
     }
 
     /** Connects and performs the handshake. On failure, the exception's message names the stream error. */
-    static TestComponent connect(InetSocketAddress node, String domain, String secret) throws IOException {
+    public static TestComponent connect(InetSocketAddress node, String domain, String secret) throws IOException {
         return connect(new Socket(), node, domain, secret);
     }
 
     /** @param socket an unconnected socket, which may use TLS */
-    static TestComponent connect(Socket socket, InetSocketAddress node, String domain, String secret)
+    public static TestComponent connect(Socket socket, InetSocketAddress node, String domain, String secret)
             throws IOException {
         try {
             socket.setTcpNoDelay(true);
@@ -85,43 +85,43 @@ final class TestComponent implements AutoCloseable {
         }
     }
 
-    void send(String xml) throws IOException {
+    public void send(String xml) throws IOException {
         synchronized (socket) {
             socket.getOutputStream().write(xml.getBytes(StandardCharsets.UTF_8));
             socket.getOutputStream().flush();
         }
     }
 
-    void message(String to, String id, String body) throws IOException {
+    public void message(String to, String id, String body) throws IOException {
         send("<message from='" + domain + "' to='" + to + "' id='" + id + "'><body>" + body + "</body></message>");
     }
 
     /** Called on the reader's thread for every stanza from now on. */
-    void onStanza(Consumer<Received> consumer) {
+    public void onStanza(Consumer<Received> consumer) {
         listener = consumer;
     }
 
-    List<Received> received() {
+    public List<Received> received() {
         return received;
     }
 
-    Received await(String what, Predicate<Received> wanted) {
+    public Received await(String what, Predicate<Received> wanted) {
         return Await.until(
                 Await.TIMEOUT,
                 () -> domain + " receives " + what + "; received: " + received,
                 () -> received.stream().filter(wanted).findFirst().orElse(null));
     }
 
-    Received awaitText(String text) {
+    public Received awaitText(String text) {
         return await("\"" + text + "\"", stanza -> stanza.text().equals(text));
     }
 
     /** Waits until the stream ends, and returns the stream error with its text or a description of the close. */
-    String awaitEnd(Duration limit) throws Exception {
+    public String awaitEnd(Duration limit) throws Exception {
         return ended.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    boolean open() {
+    public boolean open() {
         return !ended.isDone();
     }
 
@@ -204,7 +204,7 @@ final class TestComponent implements AutoCloseable {
         return new Received(name, type, from, to, id, firstChild, text.toString());
     }
 
-    static String digest(String text) {
+    public static String digest(String text) {
         try {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));

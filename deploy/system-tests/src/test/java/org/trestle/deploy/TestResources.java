@@ -4,10 +4,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /** Closes a test's resources in reverse order, ignoring failures. */
-final class TestResources implements AutoCloseable {
+public final class TestResources implements AutoCloseable {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
-    <T extends AutoCloseable> T add(T opened) {
+    public <T extends AutoCloseable> T add(T opened) {
         open.push(opened);
         return opened;
     }

@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * Runs {@code trestle turn} as a process on loopback addresses, with the user "bench", the password "secret" and one
  * shared key.
  */
-final class TurnProcess implements AutoCloseable {
-    static final String USER = "bench";
-    static final String PASSWORD = "secret";
-    static final String KEY = "a-shared-key-for-tests";
+public final class TurnProcess implements AutoCloseable {
+    public static final String USER = "bench";
+    public static final String PASSWORD = "secret";
+    public static final String KEY = "a-shared-key-for-tests";
 
     private static final Duration START_LIMIT = Duration.ofSeconds(180);
     private static final Path IPV6_ADDRESSES = Path.of("/proc/net/if_inet6");
@@ -38,12 +38,12 @@ final class TurnProcess implements AutoCloseable {
         this.ipv6 = ipv6;
     }
 
-    static TurnProcess start(Path directory) throws IOException {
+    public static TurnProcess start(Path directory) throws IOException {
         return start(directory, "");
     }
 
     /** Starts the relay with additional configuration. */
-    static TurnProcess start(Path directory, String more) throws IOException {
+    public static TurnProcess start(Path directory, String more) throws IOException {
         int port = Ports.free(2, List.of("127.0.0.1"));
         boolean ipv6 =
                 Files.exists(IPV6_ADDRESSES) && Files.readString(IPV6_ADDRESSES).contains(IPV6_LOOPBACK);
@@ -85,7 +85,7 @@ final class TurnProcess implements AutoCloseable {
         }
     }
 
-    void awaitLogged(String text) {
+    public void awaitLogged(String text) {
         Await.untilTrue(START_LIMIT, () -> "the relay logs " + text + "; its log:\n" + output(), () -> {
             boolean there = lines.stream().anyMatch(line -> line.contains(text));
             if (!there && !process.isAlive()) {
@@ -96,24 +96,24 @@ final class TurnProcess implements AutoCloseable {
     }
 
     /** Sends SIGHUP, which makes the relay reload its certificate. */
-    void hangUp() throws IOException, InterruptedException {
+    public void hangUp() throws IOException, InterruptedException {
         Shell.run("sh", "-c", "kill -HUP " + process.pid());
     }
 
-    String output() {
+    public String output() {
         return String.join("\n", lines);
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
-    int tlsPort() {
+    public int tlsPort() {
         return port + 1;
     }
 
     /** Returns whether the relay also has IPv6 relayed addresses. */
-    boolean ipv6() {
+    public boolean ipv6() {
         return ipv6;
     }
 

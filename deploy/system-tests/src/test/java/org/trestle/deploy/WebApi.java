@@ -15,13 +15,13 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the HTTPS port of a node with an operator's credentials. Each request uses a new connection. */
-final class WebApi {
-    static final SSLSocketFactory TLS = trustingAnyCertificate();
+public final class WebApi {
+    public static final SSLSocketFactory TLS = trustingAnyCertificate();
 
     private final NodeProcess node;
     private final String authorization;
 
-    WebApi(NodeProcess node, String user, String password) {
+    public WebApi(NodeProcess node, String user, String password) {
         this.node = node;
         this.authorization =
                 "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
@@ -37,16 +37,16 @@ final class WebApi {
         }
     }
 
-    String get(String path) throws IOException {
+    public String get(String path) throws IOException {
         return request(path, "", null);
     }
 
-    String post(String path, String contentType, String body) throws IOException {
+    public String post(String path, String contentType, String body) throws IOException {
         return request(path, contentType, body);
     }
 
     /** Returns every sample of {@code /metrics}, keyed by its name and labels. */
-    Map<String, Double> metrics() throws IOException {
+    public Map<String, Double> metrics() throws IOException {
         Map<String, Double> samples = new TreeMap<>();
         get("/metrics").lines().filter(line -> !line.startsWith("#")).forEach(line -> {
             int space = line.lastIndexOf(' ');

@@ -20,11 +20,11 @@ public final class ZoneServer implements AutoCloseable {
     private final DatagramSocket socket;
     private volatile List<Record> records = List.of();
 
-    ZoneServer() throws IOException {
+    public ZoneServer() throws IOException {
         this("127.0.0.1");
     }
 
-    ZoneServer(String address) throws IOException {
+    public ZoneServer(String address) throws IOException {
         this(address, 0);
     }
 
@@ -36,7 +36,7 @@ public final class ZoneServer implements AutoCloseable {
     }
 
     /** Returns the address in the format of {@code dns add forwardzone}. */
-    String address() {
+    public String address() {
         return socket.getLocalAddress().getHostAddress() + ":" + socket.getLocalPort();
     }
 

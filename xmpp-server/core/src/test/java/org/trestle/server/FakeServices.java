@@ -11,11 +11,11 @@ import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 /** External services that the test configures. */
 public final class FakeServices implements ExtDiscoServiceProvider {
     /** A service with the same credentials for all users. */
-    static final Service WITH_ITS_OWN = new Service("turn", "tcp", "turn.example.net", 443);
+    public static final Service WITH_ITS_OWN = new Service("turn", "tcp", "turn.example.net", 443);
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile List<Service> services = List.of();
-    volatile boolean without;
+    public volatile boolean without;
 
     public void are(Service... now) {
         services = List.of(now);

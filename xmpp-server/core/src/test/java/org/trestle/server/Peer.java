@@ -51,7 +51,7 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
 public final class Peer extends PeerInbox {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
-    volatile EventLoop loop;
+    public volatile EventLoop loop;
     private final int number = NUMBERS.incrementAndGet();
     private final CompletableFuture<@Nullable StreamError> ended = new CompletableFuture<>();
     private final BlockingQueue<Boolean> readings = new LinkedBlockingQueue<>();
@@ -61,7 +61,7 @@ public final class Peer extends PeerInbox {
     private volatile Runnable onInput = () -> {};
 
     /** How often the server has checked whether this peer has sent anything. */
-    final AtomicInteger checks = new AtomicInteger();
+    public final AtomicInteger checks = new AtomicInteger();
 
     private final AtomicBoolean hasSent = new AtomicBoolean();
     final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
@@ -80,7 +80,7 @@ public final class Peer extends PeerInbox {
     public volatile @Nullable LeaseRequest leaseRequest;
 
     /** What a component announces in its handshake if it is behind a connector. */
-    volatile @Nullable ConnectorHandshake connectorHandshake;
+    public volatile @Nullable ConnectorHandshake connectorHandshake;
 
     private boolean open = true;
     private boolean abandoned;
@@ -159,17 +159,17 @@ public final class Peer extends PeerInbox {
                 .thenCompose(stage -> stage);
     }
 
-    static Peer attach(TestCluster.Node node, EventLoop loop, DomainJid domain, String secret) throws Exception {
+    public static Peer attach(TestCluster.Node node, EventLoop loop, DomainJid domain, String secret) throws Exception {
         return new Peer(loop, domain).attach(node, secret);
     }
 
-    Peer attach(TestCluster.Node node, String secret) throws Exception {
+    public Peer attach(TestCluster.Node node, String secret) throws Exception {
         listener = assertInstanceOf(ComponentHandshakeResult.Accepted.class, handshake(node, secret))
                 .listener();
         return this;
     }
 
-    ComponentHandshakeResult handshake(TestCluster.Node node, String secret) throws Exception {
+    public ComponentHandshakeResult handshake(TestCluster.Node node, String secret) throws Exception {
         String streamId = "stream-" + number;
         String digest = TestCluster.digest(streamId, secret);
         Connection stream = new Connection();
@@ -182,7 +182,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Runs a task on the peer's event loop and waits for its result and its effects. */
-    <T> T on(Supplier<T> task) throws Exception {
+    public <T> T on(Supplier<T> task) throws Exception {
         return await(CompletableFuture.supplyAsync(task, loop));
     }
 
@@ -214,12 +214,12 @@ public final class Peer extends PeerInbox {
         return send(new Message(type, Jid.of(to), null, null, null, body(body)));
     }
 
-    Peer chat(Jid to, String body) {
+    public Peer chat(Jid to, String body) {
         return message(Message.Type.CHAT, to.toString(), body);
     }
 
     /** Sends initial presence and waits until the server reflects it, which shows that it has taken effect. */
-    Peer available(int priority) throws Exception {
+    public Peer available(int priority) throws Exception {
         send(Presence.of(
                 Presence.Type.AVAILABLE,
                 null,
@@ -264,23 +264,23 @@ public final class Peer extends PeerInbox {
     }
 
     /** Waits until the server pauses or resumes reading, and returns whether it now reads. */
-    boolean reading() throws Exception {
+    public boolean reading() throws Exception {
         Boolean on = readings.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(on, "reading was not changed");
         return on;
     }
 
     /** Returns whether the server's latest decision was to read. */
-    boolean isReading() {
+    public boolean isReading() {
         return readings.stream().reduce(true, (earlier, later) -> later);
     }
 
-    boolean readingUnchanged() {
+    public boolean readingUnchanged() {
         return readings.isEmpty();
     }
 
     /** Sets whether the peer keeps up with its output. */
-    Peer writable(boolean now) throws Exception {
+    public Peer writable(boolean now) throws Exception {
         writable = now;
         on(() -> {
             StreamListener server = listener;
@@ -293,7 +293,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Keeps all further output from reaching the socket, until the connection breaks. */
-    Peer blockWrites() throws Exception {
+    public Peer blockWrites() throws Exception {
         on(() -> blockedOutput = new ArrayList<>());
         return this;
     }
@@ -347,7 +347,7 @@ public final class Peer extends PeerInbox {
         return assertInstanceOf(Endpoint.class, listener);
     }
 
-    StreamManagementCallbacks management() {
+    public StreamManagementCallbacks management() {
         StreamListener server = listener;
         assertNotNull(server);
         StreamManagementCallbacks management = server.management();
@@ -356,13 +356,13 @@ public final class Peer extends PeerInbox {
     }
 
     /** Sends a client state indication (XEP-0352). */
-    Peer nonza(String name) throws Exception {
+    public Peer nonza(String name) throws Exception {
         assertEquals(true, isNonzaHandled(Element.of(name, "urn:xmpp:csi:0").build()));
         return this;
     }
 
     /** Sends a nonza and returns whether the server recognizes it. */
-    boolean isNonzaHandled(Element element) throws Exception {
+    public boolean isNonzaHandled(Element element) throws Exception {
         return on(() -> {
             StreamListener server = listener;
             assertNotNull(server);
@@ -371,18 +371,17 @@ public final class Peer extends PeerInbox {
     }
 
     /** Acknowledges this many received stanzas. */
-    @Nullable
-    StreamError acknowledge(int count) throws Exception {
+    public @Nullable StreamError acknowledge(int count) throws Exception {
         return on(() -> management().acknowledged(count));
     }
 
     /** Returns how many of this peer's stanzas the server has handled. */
-    int handled() throws Exception {
+    public int handled() throws Exception {
         return on(() -> management().handled());
     }
 
     /** Requests an acknowledgement. The result completes when the stanzas would survive a node failure. */
-    CompletableFuture<Integer> safe() throws Exception {
+    public CompletableFuture<Integer> safe() throws Exception {
         CompletableFuture<Integer> answer = new CompletableFuture<>();
         on(() -> {
             management().whenDurable(answer::complete);
@@ -392,7 +391,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Starts {@link #resume} without waiting for the result. */
-    CompletableFuture<ResumeResult> resuming(TestCluster.Node node, Peer fresh, String id, int count) {
+    public CompletableFuture<ResumeResult> resuming(TestCluster.Node node, Peer fresh, String id, int count) {
         Connection stream = fresh.new Connection();
         BareJid account = (BareJid) jid.bare();
         fresh.jid = jid;

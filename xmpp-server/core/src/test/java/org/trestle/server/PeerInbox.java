@@ -22,12 +22,12 @@ import org.trestle.protocol.xml.Namespaces;
 
 /** The stanzas that a {@link Peer} has received, and the assertions that consume them in order. */
 abstract class PeerInbox {
-    final BlockingQueue<Stanza> inbox = new LinkedBlockingQueue<>();
+    public final BlockingQueue<Stanza> inbox = new LinkedBlockingQueue<>();
 
     public volatile Jid jid;
 
     /** Whether presence is discarded on arrival. */
-    volatile boolean ignoresPresence;
+    public volatile boolean ignoresPresence;
 
     PeerInbox(Jid jid) {
         this.jid = jid;
@@ -50,7 +50,7 @@ abstract class PeerInbox {
     }
 
     /** Returns the body of the next message. */
-    String expectBody() throws Exception {
+    public String expectBody() throws Exception {
         return body(assertInstanceOf(Message.class, expect()));
     }
 
@@ -77,7 +77,7 @@ abstract class PeerInbox {
     }
 
     /** Expects one presence of this type from each address, in any order. */
-    void expectPresences(Presence.Type type, Jid... from) throws Exception {
+    public void expectPresences(Presence.Type type, Jid... from) throws Exception {
         Set<Jid> senders = new HashSet<>();
         for (int i = 0; i < from.length; i++) {
             Presence presence = assertInstanceOf(Presence.class, expect());

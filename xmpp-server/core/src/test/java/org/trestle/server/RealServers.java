@@ -28,12 +28,12 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /** Two complete servers with real sockets and streams. Only the cluster below them is simulated in memory. */
 public abstract class RealServers {
-    final List<XmppServer> servers = new ArrayList<>();
-    EventLoopGroup loops;
+    public final List<XmppServer> servers = new ArrayList<>();
+    public EventLoopGroup loops;
     public TestCluster cluster;
 
     /** Accepts any credentials. */
-    static final class AcceptAllMechanisms implements SaslMechanisms {
+    public static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslConnectionProperties channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN", "ANONYMOUS"));
@@ -134,7 +134,7 @@ public abstract class RealServers {
         return servers.get(server).clients().get(0);
     }
 
-    InetSocketAddress components(int server) {
+    public InetSocketAddress components(int server) {
         return servers.get(server).components().get(0);
     }
 }

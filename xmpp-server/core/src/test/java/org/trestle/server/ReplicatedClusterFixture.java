@@ -13,7 +13,7 @@ import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three nodes, each the standby of the previous one. Alice is connected to the first, and Bob to the second. */
-abstract class ReplicatedClusterFixture {
+public abstract class ReplicatedClusterFixture {
     /** Limits under which idle peers are never pinged. */
     private static final SessionLimits QUIET = new SessionLimits(
             50,
@@ -25,9 +25,9 @@ abstract class ReplicatedClusterFixture {
             Duration.ofDays(30),
             Duration.ofDays(30));
 
-    TestCluster cluster;
-    Peer alice;
-    Peer bob;
+    public TestCluster cluster;
+    public Peer alice;
+    public Peer bob;
 
     @BeforeEach
     void start() throws Exception {
@@ -41,28 +41,28 @@ abstract class ReplicatedClusterFixture {
         cluster.close();
     }
 
-    static String enabled(Peer peer) throws Exception {
+    public static String enabled(Peer peer) throws Exception {
         String id = peer.enable(true, 0);
         assertNotNull(id);
         return id;
     }
 
-    void setLevel(int level) {
+    public void setLevel(int level) {
         cluster.nodes.forEach(node -> node.maxLevel = level);
     }
 
     /** As during an upgrade from 1.3.0, sessions that enable resumption from now on resend what they have in flight. */
-    void disableReplay() {
+    public void disableReplay() {
         setLevel(Cluster.LEVEL_FENCED_DELIVERY);
     }
 
-    void loseNode(int node) throws Exception {
+    public void loseNode(int node) throws Exception {
         cluster.settle();
         cluster.kill(cluster.node(node));
         cluster.declareLost(cluster.node(node));
     }
 
-    Peer resumed(Peer old, int node, String id, int count, int handled) throws Exception {
+    public Peer resumed(Peer old, int node, String id, int count, int handled) throws Exception {
         Peer fresh = new Peer(cluster.loop(), BareJid.of(old.jid.bare().toString()));
         ResumeResult.Resumed resumed =
                 assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(node), fresh, id, count));

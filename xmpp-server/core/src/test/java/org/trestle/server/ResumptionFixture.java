@@ -15,14 +15,14 @@ import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The cluster and the helpers of {@link ResumptionTest}, and of its counterpart with features. */
-abstract class ResumptionFixture {
-    static final Duration TIME = Duration.ofMinutes(5);
+public abstract class ResumptionFixture {
+    public static final Duration TIME = Duration.ofMinutes(5);
     static final Duration ANSWER = Duration.ofSeconds(30);
     static final int MAX_COUNT = 40;
 
-    TestCluster cluster;
-    Peer alice;
-    Peer bob;
+    public TestCluster cluster;
+    public Peer alice;
+    public Peer bob;
 
     @BeforeEach
     void start() throws Exception {
@@ -47,7 +47,7 @@ abstract class ResumptionFixture {
         cluster.close();
     }
 
-    String enabled(Peer peer) throws Exception {
+    public String enabled(Peer peer) throws Exception {
         String id = peer.enable(true, 0);
         assertNotNull(id);
         return id;
@@ -65,7 +65,7 @@ abstract class ResumptionFixture {
         return cluster.node(1).counted("xmpp.resumption", "event", event);
     }
 
-    static String body(Message message) {
+    public static String body(Message message) {
         Element body = message.child("body", Namespaces.CLIENT);
         assertNotNull(body);
         return body.text();

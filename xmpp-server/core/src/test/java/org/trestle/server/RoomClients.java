@@ -16,22 +16,22 @@ import org.trestle.protocol.xml.Namespaces;
 
 /** Helpers that act as occupants and inspect the stanzas they receive. */
 public final class RoomClients {
-    static final String MUC = "http://jabber.org/protocol/muc";
-    static final String ROOM = "talk@conference.trestle.test";
+    public static final String MUC = "http://jabber.org/protocol/muc";
+    public static final String ROOM = "talk@conference.trestle.test";
 
     private RoomClients() {}
 
-    static Element x(Element... children) {
+    public static Element x(Element... children) {
         Element.Builder x = Element.of("x", MUC);
         List.of(children).forEach(x::child);
         return x.build();
     }
 
-    static Peer enter(Peer who, String nick, Element... children) {
+    public static Peer enter(Peer who, String nick, Element... children) {
         return who.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/" + nick), x(children)));
     }
 
-    static Jid in(String nick) {
+    public static Jid in(String nick) {
         return Jid.of(ROOM + "/" + nick);
     }
 
@@ -41,24 +41,24 @@ public final class RoomClients {
         return x;
     }
 
-    static List<String> codes(Stanza stanza) {
+    public static List<String> codes(Stanza stanza) {
         return user(stanza).children().stream()
                 .filter(each -> each.name().equals("status"))
                 .map(each -> String.valueOf(each.attribute("code")))
                 .toList();
     }
 
-    static @Nullable String item(Stanza stanza, String attribute) {
+    public static @Nullable String item(Stanza stanza, String attribute) {
         Element item = user(stanza).child("item", MUC + "#user");
         assertNotNull(item, stanza::toString);
         return item.attribute(attribute);
     }
 
-    static void subject(Peer peer) throws Exception {
+    public static void subject(Peer peer) throws Exception {
         assertNotNull(peer.expect().child("subject", Namespaces.CLIENT));
     }
 
-    static Iq configure(Peer owner, Element... fields) throws Exception {
+    public static Iq configure(Peer owner, Element... fields) throws Exception {
         Element.Builder form = Element.of("x", "jabber:x:data").attribute("type", "submit");
         List.of(fields).forEach(form::child);
         owner.send(Iq.of(
@@ -83,7 +83,7 @@ public final class RoomClients {
     }
 
     /** Puts all three into Alice's room and consumes their pending stanzas. */
-    static void joinAll(Peer alice, Peer bob, Peer carol) throws Exception {
+    public static void joinAll(Peer alice, Peer bob, Peer carol) throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         assertEquals(Iq.Type.RESULT, configure(alice).type());

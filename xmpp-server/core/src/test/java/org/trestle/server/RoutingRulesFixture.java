@@ -8,13 +8,13 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
 /** The cluster and the helpers of {@link RoutingRulesTest}, and of its counterpart with features. */
-abstract class RoutingRulesFixture {
-    static final String BOB = "bob@trestle.test";
+public abstract class RoutingRulesFixture {
+    public static final String BOB = "bob@trestle.test";
     static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
     static final Element UNKNOWN = Element.of("query", "urn:example:unknown").build();
 
-    TestCluster cluster;
-    Peer alice;
+    public TestCluster cluster;
+    public Peer alice;
 
     @BeforeEach
     void start() throws Exception {
@@ -31,11 +31,11 @@ abstract class RoutingRulesFixture {
         return alice.send(Iq.of(Iq.Type.GET, null, Jid.of(to), "q", PING));
     }
 
-    Peer presence(Presence.Type type, String to) {
+    public Peer presence(Presence.Type type, String to) {
         return alice.send(Presence.of(type, null, Jid.of(to)));
     }
 
-    static Element query(String what, String node) {
+    public static Element query(String what, String node) {
         return Element.of("query", "http://jabber.org/protocol/disco#" + what)
                 .attribute("node", node)
                 .build();

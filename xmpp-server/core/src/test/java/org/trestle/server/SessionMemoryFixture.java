@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The cluster and the helpers of {@link SessionMemoryTest}, and of its counterpart with features. */
-abstract class SessionMemoryFixture extends SmallMemoryCluster {
+public abstract class SessionMemoryFixture extends SmallMemoryCluster {
     List<Peer> detachedAnonymous(int count) throws Exception {
         List<Peer> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {

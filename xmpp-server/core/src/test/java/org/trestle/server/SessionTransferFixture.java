@@ -13,7 +13,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 
 /** The cluster and the helpers of {@link SessionTransferTest}, and of its counterpart with features. */
-abstract class SessionTransferFixture extends ReplicatedClusterFixture {
+public abstract class SessionTransferFixture extends ReplicatedClusterFixture {
     static final Duration STEP = Duration.ofMillis(100);
     static final int MAX_STEPS = 300;
 
@@ -21,7 +21,7 @@ abstract class SessionTransferFixture extends ReplicatedClusterFixture {
         return cluster.node(node).core.drainer();
     }
 
-    void until(BooleanSupplier condition) throws Exception {
+    public void until(BooleanSupplier condition) throws Exception {
         cluster.settle();
         for (int step = 0; !condition.getAsBoolean(); step++) {
             assertTrue(step < MAX_STEPS, "the transfer does not finish");
@@ -30,7 +30,7 @@ abstract class SessionTransferFixture extends ReplicatedClusterFixture {
         }
     }
 
-    void drain(int node) throws Exception {
+    public void drain(int node) throws Exception {
         evacuation(node).drainNode(StreamDrainerFixture.OTHERS);
         until(() -> cluster.node(node).core.remaining().equals(DrainProgress.NOTHING));
     }
@@ -40,11 +40,11 @@ abstract class SessionTransferFixture extends ReplicatedClusterFixture {
         until(done::isDone);
     }
 
-    Binding ofAlice() {
+    public Binding ofAlice() {
         return Objects.requireNonNull(cluster.node(2).directory.binding("alice@" + TestCluster.DOMAIN, "a"));
     }
 
-    void enterRoom() throws Exception {
+    public void enterRoom() throws Exception {
         for (Peer peer : new Peer[] {bob, alice}) {
             RoomClients.enter(peer, peer.jid.local());
             cluster.settle();

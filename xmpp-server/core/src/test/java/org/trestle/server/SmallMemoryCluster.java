@@ -25,7 +25,7 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three replicating nodes with small memory budgets. Every test must leave all budgets at zero once its peers have gone. */
 abstract class SmallMemoryCluster {
-    static final int MIB = 1024 * 1024;
+    public static final int MIB = 1024 * 1024;
     static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
     static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
 
@@ -37,7 +37,7 @@ abstract class SmallMemoryCluster {
             SessionBudgets.PRESENCE_TRACKING);
 
     private final List<Peer> peers = new ArrayList<>();
-    TestCluster cluster;
+    public TestCluster cluster;
 
     @BeforeEach
     void start() throws Exception {
@@ -95,7 +95,7 @@ abstract class SmallMemoryCluster {
                 .value();
     }
 
-    long used(int node, LimitedResource budget) {
+    public long used(int node, LimitedResource budget) {
         return used(cluster.node(node), budget);
     }
 
@@ -104,16 +104,16 @@ abstract class SmallMemoryCluster {
         return peer;
     }
 
-    Peer account(int node, String name) throws Exception {
+    public Peer account(int node, String name) throws Exception {
         return track(cluster.node(node).client(name, null));
     }
 
-    Peer anonymous(int node) throws Exception {
+    public Peer anonymous(int node) throws Exception {
         return account(node, AnonymousUsernames.next());
     }
 
     /** Enables resumption, breaks the connection and returns the resumption ID. */
-    static String detach(Peer peer) throws Exception {
+    public static String detach(Peer peer) throws Exception {
         String id = ReplicatedClusterFixture.enabled(peer);
         peer.breakConnection();
         return id;
@@ -127,11 +127,11 @@ abstract class SmallMemoryCluster {
     }
 
     /** Sends messages in batches that the routing budget holds, and waits until they have arrived or bounced. */
-    void flood(Peer from, Jid to, int count, int bytes) throws Exception {
+    public void flood(Peer from, Jid to, int count, int bytes) throws Exception {
         flood(from, Message.Type.CHAT, to, count, bytes);
     }
 
-    void flood(Peer from, Message.Type type, Jid to, int count, int bytes) throws Exception {
+    public void flood(Peer from, Message.Type type, Jid to, int count, int bytes) throws Exception {
         byte[] body = Peer.body("x".repeat(bytes)).bytes();
         int batch = Math.max(1, MIB / (bytes + 512));
         for (int i = 1; i <= count; i++) {
@@ -151,7 +151,7 @@ abstract class SmallMemoryCluster {
         }
     }
 
-    static boolean isAlive(Peer peer) {
+    public static boolean isAlive(Peer peer) {
         return !peer.endpoint().isClosed();
     }
 }

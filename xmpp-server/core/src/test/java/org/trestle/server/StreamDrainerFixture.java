@@ -34,8 +34,8 @@ public abstract class StreamDrainerFixture {
         }
     };
 
-    TestCluster cluster;
-    TestCluster.Node leaving;
+    public TestCluster cluster;
+    public TestCluster.Node leaving;
 
     @BeforeEach
     void start() throws Exception {
@@ -48,7 +48,7 @@ public abstract class StreamDrainerFixture {
         cluster.close();
     }
 
-    void leave() throws Exception {
+    public void leave() throws Exception {
         new DrainingNodes(leaving.tables)
                 .add(leaving.id, Instant.EPOCH)
                 .toCompletableFuture()
@@ -57,14 +57,14 @@ public abstract class StreamDrainerFixture {
         cluster.settle();
     }
 
-    void pass(Duration time) throws Exception {
+    public void pass(Duration time) throws Exception {
         for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(STEP)) {
             cluster.timers.advance(STEP);
             cluster.settle();
         }
     }
 
-    static void assertRedirected(Peer peer) throws Exception {
+    public static void assertRedirected(Peer peer) throws Exception {
         StreamError error = peer.ended();
         assertNotNull(error, peer.jid + " has ended its stream itself");
         assertEquals(Condition.SEE_OTHER_HOST, error.condition());

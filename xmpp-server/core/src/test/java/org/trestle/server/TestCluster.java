@@ -89,7 +89,7 @@ public final class TestCluster implements AutoCloseable {
     public final ManualTimers timers = new ManualTimers(loops::whilePaused);
 
     /** The event loops of servers with real sockets, if the bus must call back on them as the real one does. */
-    final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
+    public final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
 
     public final FakeServices services = new FakeServices();
     public final List<Node> nodes = new CopyOnWriteArrayList<>();
@@ -170,7 +170,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Starts one more node. Like a restarted one, it has the replicated state but has not seen the events that led to it. */
-    Node addNode() throws Exception {
+    public Node addNode() throws Exception {
         Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
         node.tables
                 .commit(node.state.memberRowsChange(node.id, 1 << 30))
@@ -189,12 +189,12 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Returns the number of frames sent between nodes. */
-    long frames() {
+    public long frames() {
         return frames.get();
     }
 
     /** Returns the bytes that the event loops have allocated. They also apply the log. */
-    long allocatedBytes() {
+    public long allocatedBytes() {
         return loops.allocatedBytes();
     }
 
@@ -262,7 +262,7 @@ public final class TestCluster implements AutoCloseable {
         return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    static void awaitCondition(String goal, Callable<Boolean> condition) throws Exception {
+    public static void awaitCondition(String goal, Callable<Boolean> condition) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         while (!condition.call()) {
             assertTrue(System.nanoTime() - deadline < 0, "timed out until " + goal);
@@ -280,14 +280,14 @@ public final class TestCluster implements AutoCloseable {
     public final class Node extends TestNodeBus implements Cluster {
         final ReplicatedLog end;
         public final StateMachineTables tables;
-        final StateMachineSessionDirectory directory;
-        final StandbySelector standbys;
+        public final StateMachineSessionDirectory directory;
+        public final StandbySelector standbys;
         private final ClusterState state;
-        final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
-        final CallBridges callBridges;
+        public final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
+        public final CallBridges callBridges;
         public final Accounts accounts;
-        final CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
-        final ReplicatedStore store;
+        public final CommittedStoreWriteDispatcher records = new CommittedStoreWriteDispatcher(null);
+        public final ReplicatedStore store;
         public final RoutingAndSessionWiring core;
         public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
@@ -298,16 +298,16 @@ public final class TestCluster implements AutoCloseable {
         private final List<Consumer<Boolean>> servingListeners = new CopyOnWriteArrayList<>();
 
         /** How long the other nodes have received nothing from this one. */
-        volatile Duration silence = Duration.ZERO;
+        public volatile Duration silence = Duration.ZERO;
 
         /** Makes the server on this node behave as it does in a cluster with older members. */
         public volatile int maxLevel = Integer.MAX_VALUE;
 
         /** The lease is in doubt, as after a pause, until this completes. */
-        volatile CompletableFuture<Void> leaseDecision = CompletableFuture.completedFuture(null);
+        public volatile CompletableFuture<Void> leaseDecision = CompletableFuture.completedFuture(null);
 
-        volatile boolean serving = true;
-        volatile boolean leads;
+        public volatile boolean serving = true;
+        public volatile boolean leads;
         volatile boolean withdrawn;
         volatile boolean keepsSessions;
         /** How often this node has sent an RPC or registered an RPC handler. */
@@ -390,24 +390,24 @@ public final class TestCluster implements AutoCloseable {
             core.drainer().drainNode(targets);
         }
 
-        double counted(String meter, String... tags) {
+        public double counted(String meter, String... tags) {
             return registry.counter(meter, tags).count();
         }
 
-        void serve(boolean now) {
+        public void serve(boolean now) {
             serving = now;
             servingListeners.forEach(listener -> listener.accept(now));
         }
 
         /** Starts a new epoch, as a node does that regains its quorum without having been declared lost. */
-        void startNewEpoch() throws Exception {
+        public void startNewEpoch() throws Exception {
             up();
             serve(true);
             settle();
         }
 
         /** The same as {@link #startNewEpoch}, but for a fenced node that keeps its sessions. */
-        void recover() throws Exception {
+        public void recover() throws Exception {
             new MemberCommandSubmitter(() -> end)
                     .recovered(member)
                     .toCompletableFuture()

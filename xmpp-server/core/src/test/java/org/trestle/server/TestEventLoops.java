@@ -24,7 +24,7 @@ import java.util.concurrent.locks.LockSupport;
  * The event loops of a {@link TestCluster}. A test waits until they are idle whenever it observes the cluster or advances the
  * clock, so that its result does not depend on the speed of its own thread.
  */
-final class TestEventLoops {
+public final class TestEventLoops {
     /** A task that is due within this time belongs to a batch or to a move of a session. Later ones are timeouts. */
     private static final long MAX_AWAITED_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -57,7 +57,7 @@ final class TestEventLoops {
     }
 
     /** Occupies a loop until the future completes. The loop counts as idle meanwhile. */
-    static void block(EventLoop loop, CompletableFuture<?> until) {
+    public static void block(EventLoop loop, CompletableFuture<?> until) {
         loop.execute(() -> {
             ((Loop) loop).blockedUntil = until;
             until.join();

@@ -21,13 +21,13 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 
 /** The in-memory bus of one node of a {@link TestCluster}, with switches that inject faults. */
-abstract class TestNodeBus implements NodeBus {
+public abstract class TestNodeBus implements NodeBus {
     /** The bytes in flight on a link at which its senders are paused. */
     private static final int CONGESTED_BYTES = 256 * 1024;
 
     public final NodeId id;
 
-    final List<EventLoop> lanes;
+    public final List<EventLoop> lanes;
 
     private final List<Runnable> waitingForWritable = new CopyOnWriteArrayList<>();
 
@@ -44,39 +44,39 @@ abstract class TestNodeBus implements NodeBus {
 
     private final List<ReturnedFrame> unacknowledged = new CopyOnWriteArrayList<>();
 
-    volatile boolean dead;
+    public volatile boolean dead;
 
     /** Whether barriers on this node never complete, as if its peers had stopped acknowledging frames. */
-    volatile boolean barriersBlocked;
+    public volatile boolean barriersBlocked;
 
     /** Whether this node's standby has stopped acknowledging replication frames. */
-    volatile boolean standbyAcksBlocked;
+    public volatile boolean standbyAcksBlocked;
 
     /**
      * Whether this node keeps delivered frames as unacknowledged, so that they are returned if their destination is
      * lost.
      */
-    volatile boolean keepsDeliveredFrames;
+    public volatile boolean keepsDeliveredFrames;
 
     /** Whether those frames are marked as acknowledged, as the real bus marks every frame that a barrier has covered. */
     volatile boolean marksDeliveredFrames;
 
     /** Selects the outgoing frames that are silently dropped. */
-    volatile Predicate<ByteBuf> dropsFrames = frame -> false;
+    public volatile Predicate<ByteBuf> dropsFrames = frame -> false;
 
     /** Whether frames for dead nodes are returned only by {@link #returnFramesNow}, including those sent after the loss. */
-    volatile boolean returnsOnRequest;
+    public volatile boolean returnsOnRequest;
 
     /** Whether this node acts as if dropped frames were acknowledged, like one that has given up on its standby. */
-    volatile boolean continuesWithoutStandby;
+    public volatile boolean continuesWithoutStandby;
 
     /** Completes when this node gets the second acknowledgements from the nodes that it names. */
-    volatile CompletableFuture<Void> secondAcks = CompletableFuture.completedFuture(null);
+    public volatile CompletableFuture<Void> secondAcks = CompletableFuture.completedFuture(null);
 
     /** Completes when the last frames of a lost node may count as having arrived. */
-    volatile CompletableFuture<Void> lastFrames = CompletableFuture.completedFuture(null);
+    public volatile CompletableFuture<Void> lastFrames = CompletableFuture.completedFuture(null);
 
-    volatile boolean cutOff;
+    public volatile boolean cutOff;
 
     volatile boolean congested;
 
@@ -91,7 +91,7 @@ abstract class TestNodeBus implements NodeBus {
     private final Map<ReturnedFrame, Long> numbersOfUndelivered = new IdentityHashMap<>();
 
     private long lastNumber;
-    volatile CompletableFuture<Void> processable = CompletableFuture.completedFuture(null);
+    public volatile CompletableFuture<Void> processable = CompletableFuture.completedFuture(null);
 
     private record Barrier(long number, EventExecutor loop, Runnable task) {}
 
@@ -132,12 +132,12 @@ abstract class TestNodeBus implements NodeBus {
     }
 
     /** Receives a frame that was delayed, whatever has become of its sender since. */
-    void receiveDelayed(NodeId from, ByteBuf frame) {
+    public void receiveDelayed(NodeId from, ByteBuf frame) {
         lanes.get(0).submit(() -> receiver.accept(from, frame)).syncUninterruptibly();
     }
 
     /** Receives a frame as the real bus does after its sender was declared lost. */
-    void receiveFromLostNode(NodeId from, ByteBuf frame) {
+    public void receiveFromLostNode(NodeId from, ByteBuf frame) {
         lanes.get(0).submit(() -> lateReceiver.accept(from, frame)).syncUninterruptibly();
     }
 
@@ -160,14 +160,14 @@ abstract class TestNodeBus implements NodeBus {
     }
 
     /** Frees the frames that were kept for a return which did not happen. */
-    void releaseUnacknowledged() {
+    public void releaseUnacknowledged() {
         unacknowledged.stream()
                 .filter(unacknowledged::remove)
                 .forEach(back -> back.frame().release());
     }
 
     /** Returns the unacknowledged frames that this node has sent to the lost node. */
-    void onReturned(NodeId lost) {
+    public void onReturned(NodeId lost) {
         if (!returnsOnRequest) {
             returnFrames(lost);
         }
@@ -221,7 +221,7 @@ abstract class TestNodeBus implements NodeBus {
     }
 
     /** Keeps a frame that will never arrive. It holds up the barriers until it is returned. */
-    SendResult keepUndelivered(NodeId node, ByteBuf frame) {
+    public SendResult keepUndelivered(NodeId node, ByteBuf frame) {
         ReturnedFrame back = returned(node, frame);
         synchronized (inFlight) {
             numbersOfUndelivered.put(back, nextNumber());

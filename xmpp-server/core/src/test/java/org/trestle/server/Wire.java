@@ -38,7 +38,7 @@ public final class Wire implements AutoCloseable {
         this(new Socket(address.getAddress(), address.getPort()));
     }
 
-    Wire(Socket connected) throws IOException {
+    public Wire(Socket connected) throws IOException {
         socket = connected;
         socket.setSoTimeout(90_000);
         socket.setTcpNoDelay(true);
@@ -53,7 +53,7 @@ public final class Wire implements AutoCloseable {
         }
     }
 
-    static Wire client(InetSocketAddress address, String account, String resource) throws IOException {
+    public static Wire client(InetSocketAddress address, String account, String resource) throws IOException {
         return authenticated(address, account).bind(account + "@trestle.test", resource);
     }
 
@@ -110,7 +110,7 @@ public final class Wire implements AutoCloseable {
                 + Base64.getEncoder().encodeToString(plain) + "</auth>";
     }
 
-    static Wire component(InetSocketAddress address, String name, String secret) throws Exception {
+    public static Wire component(InetSocketAddress address, String name, String secret) throws Exception {
         return component(address, name, secret, "trestle.test");
     }
 
@@ -219,7 +219,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Resets the connection without ending the stream. */
-    void abort() throws IOException {
+    public void abort() throws IOException {
         socket.setSoLinger(true, 0);
         socket.close();
     }

@@ -22,11 +22,11 @@ import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.replica.StoreLimits;
 
 /** Three nodes with stores. Alice and Bob have accounts, and are available on the first and the second node. */
-abstract class ArchiveFixture extends ReplicatedClusterFixture {
-    static final String ALICE = "alice@trestle.test";
-    static final String BOB = "bob@trestle.test";
-    static final String OFFLINE = "of-account.offline";
-    static final String MAM = "urn:xmpp:mam:2";
+public abstract class ArchiveFixture extends ReplicatedClusterFixture {
+    public static final String ALICE = "alice@trestle.test";
+    public static final String BOB = "bob@trestle.test";
+    public static final String OFFLINE = "of-account.offline";
+    public static final String MAM = "urn:xmpp:mam:2";
 
     @BeforeEach
     void addAccounts() throws Exception {
@@ -37,7 +37,7 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
     }
 
     /** Connects another available device, and discards the presence that the account's devices exchange. */
-    Peer device(Peer first, int node, String resource, int priority, boolean carbons) throws Exception {
+    public Peer device(Peer first, int node, String resource, int priority, boolean carbons) throws Exception {
         Peer device = cluster.node(node).client(first.jid.local(), resource);
         if (carbons) {
             new IqRequester(device).result(Iq.Type.SET, own(device), "<enable xmlns='urn:xmpp:carbons:2'/>");
@@ -53,7 +53,7 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
         return who.jid.bare().toString();
     }
 
-    static Peer chat(Peer from, String to, String xml) {
+    public static Peer chat(Peer from, String to, String xml) {
         return sends(from, Message.Type.CHAT, to, xml);
     }
 
@@ -63,13 +63,13 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
     }
 
     /** Returns the bodies that a query finds, followed by a period if the result is complete. */
-    static String found(Peer who, String query) throws Exception {
+    public static String found(Peer who, String query) throws Exception {
         List<Stanza> all = archive(who, query);
         assertDone(last(all));
         return String.join("", bodies(all)) + (last(all).content().xml().contains("complete='true'") ? "." : "");
     }
 
-    static List<String> archivedIds(Peer who) throws Exception {
+    public static List<String> archivedIds(Peer who) throws Exception {
         return archive(who, page("<max>250</max>")).stream()
                 .filter(Message.class::isInstance)
                 .map(each -> each.children().get(0).attribute("id"))
@@ -77,7 +77,7 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
     }
 
     /** Returns the stanza ID that an account has assigned to a message, or to the message within a carbon copy. */
-    static String idBy(String account, Stanza stanza) {
+    public static String idBy(String account, Stanza stanza) {
         Matcher id = Pattern.compile("<stanza-id xmlns='urn:xmpp:sid:0' id='([^']+)' by='" + account + "'/>")
                 .matcher(stanza.content().xml());
         assertTrue(id.find(), stanza.content()::xml);
@@ -86,18 +86,18 @@ abstract class ArchiveFixture extends ReplicatedClusterFixture {
         return first;
     }
 
-    static String where(String name, String value) {
+    public static String where(String name, String value) {
         return "<x xmlns='jabber:x:data' type='submit'><field var='" + name + "'><value>" + value
                 + "</value></field></x>";
     }
 
-    void bobLeaves() throws Exception {
+    public void bobLeaves() throws Exception {
         bob.closeStream();
         cluster.settle();
     }
 
     /** Lowers the daily limit of senders to 16 MiB, and charges that much to the account without committing anything. */
-    static void exhaustDailyLimit(TestCluster.Node node, String account) throws Exception {
+    public static void exhaustDailyLimit(TestCluster.Node node, String account) throws Exception {
         await(new StoreLimits(0, 1 << 20, 1 << 20, 0, 1).save(node.tables));
         List<ArchiveEntry> entry = List.of(new ArchiveEntry(ArchiveIdentifier.messagesOf(account), ""));
         for (int i = 0; i < 64; i++) {

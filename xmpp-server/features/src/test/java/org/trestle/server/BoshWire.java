@@ -11,21 +11,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A minimal BOSH client that gives the test control over the request IDs. */
-final class BoshWire {
+public final class BoshWire {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final String XMPP = "xmlns:xmpp='urn:xmpp:xbosh' ";
 
     private final URI address;
-    String sid = "";
-    long rid = 1000;
+    public String sid = "";
+    public long rid = 1000;
 
-    BoshWire(int port) {
+    public BoshWire(int port) {
         address = URI.create("http://127.0.0.1:" + port + "/http-bind");
     }
 
     /** Posts this text unchanged. */
-    CompletableFuture<HttpResponse<String>> post(String text) {
+    public CompletableFuture<HttpResponse<String>> post(String text) {
         return HTTP.sendAsync(
                 HttpRequest.newBuilder(address)
                         .header("Content-Type", "text/xml; charset=utf-8")
@@ -34,27 +34,27 @@ final class BoshWire {
                 HttpResponse.BodyHandlers.ofString());
     }
 
-    CompletableFuture<String> request(long number, String attributes, String content) {
+    public CompletableFuture<String> request(long number, String attributes, String content) {
         return post("<body xmlns='http://jabber.org/protocol/httpbind' sid='" + sid + "' rid='" + number + "' "
                         + attributes + ">" + content + "</body>")
                 .thenApply(HttpResponse::body);
     }
 
     /** Sends the next request, which the server may hold. */
-    CompletableFuture<String> next(String attributes, String content) {
+    public CompletableFuture<String> next(String attributes, String content) {
         return request(++rid, attributes, content);
     }
 
-    static String get(CompletableFuture<String> answer) throws Exception {
+    public static String get(CompletableFuture<String> answer) throws Exception {
         return answer.get(90, TimeUnit.SECONDS);
     }
 
-    String send(String content) throws Exception {
+    public String send(String content) throws Exception {
         return get(next("", content));
     }
 
     /** Opens a session and returns the response. */
-    String open(String attributes) throws Exception {
+    public String open(String attributes) throws Exception {
         String answer = get(post("<body xmlns='http://jabber.org/protocol/httpbind' to='trestle.test' ver='1.6' rid='"
                         + rid + "' " + XMPP + "xmpp:version='1.0' " + attributes + "/>")
                 .thenApply(HttpResponse::body));
@@ -63,11 +63,11 @@ final class BoshWire {
         return answer;
     }
 
-    String restart() throws Exception {
+    public String restart() throws Exception {
         return get(next(XMPP + "xmpp:restart='true'", ""));
     }
 
-    static BoshWire client(int port, String account, String resource) throws Exception {
+    public static BoshWire client(int port, String account, String resource) throws Exception {
         BoshWire wire = new BoshWire(port);
         wire.open("wait='60' hold='1'");
         wire.until(wire.send(Wire.auth(account)), "<success");
@@ -79,7 +79,7 @@ final class BoshWire {
     }
 
     /** Polls until the text has arrived. It may already be in {@code answer}. */
-    String until(String answer, String text) throws Exception {
+    public String until(String answer, String text) throws Exception {
         StringBuilder all = new StringBuilder(answer);
         while (all.indexOf(text) < 0) {
             String more = send("");

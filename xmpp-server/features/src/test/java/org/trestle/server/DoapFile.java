@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /** Generates the project's description in the DOAP format (XEP-0453), from which software lists read its supported specifications. */
-final class DoapFile {
+public final class DoapFile {
     private static final String HEAD = """
             <?xml version="1.0" encoding="UTF-8"?>
             <!-- This file is generated from the code. -->
@@ -40,7 +40,7 @@ final class DoapFile {
 
     private DoapFile() {}
 
-    static String of(List<ImplementedSpecification> features) {
+    public static String of(List<ImplementedSpecification> features) {
         return features.stream()
                 .distinct()
                 .sorted(Comparator.comparing(ImplementedSpecification::number))

@@ -67,7 +67,7 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
  * Several complete clusters in one process that federate over loopback sockets, with a private CA. This object is their DNS.
  * Clients connect with {@link Site#client}.
  */
-final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
+public final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     final TestCa ca = TestCa.root("Federation Test CA");
@@ -79,7 +79,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     final Map<String, List<InetAddress>> hosts = new ConcurrentHashMap<>();
 
     /** Further domains whose DNS records point to a site. */
-    final Map<String, Site> aliases = new ConcurrentHashMap<>();
+    public final Map<String, Site> aliases = new ConcurrentHashMap<>();
 
     /** The connections that servers have opened, oldest first. */
     final List<Channel> connections = new CopyOnWriteArrayList<>();
@@ -97,11 +97,11 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
 
     private final List<Capability> capabilities;
 
-    FederatedNetwork() throws Exception {
+    public FederatedNetwork() throws Exception {
         this(TestCapabilities.ALL);
     }
 
-    FederatedNetwork(List<Capability> capabilities) throws Exception {
+    public FederatedNetwork(List<Capability> capabilities) throws Exception {
         this.capabilities = capabilities;
     }
 
@@ -119,11 +119,11 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     }
 
     /** Starts a cluster in open mode with a valid certificate. */
-    Site site(String domain, int nodes) throws Exception {
+    public Site site(String domain, int nodes) throws Exception {
         return site(domain, nodes, certificateFor(domain));
     }
 
-    Site site(String domain, int nodes, CertificateSpec certificate) throws Exception {
+    public Site site(String domain, int nodes, CertificateSpec certificate) throws Exception {
         Site site = new Site(domain, nodes, identity(certificate));
         sites.put(domain, site);
         return site;
@@ -177,15 +177,15 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
     }
 
     /** One cluster. Other servers connect to its first node that is running. */
-    final class Site {
-        final String domain;
-        final TestCluster cluster;
-        final List<XmppServer> servers = new ArrayList<>();
+    public final class Site {
+        public final String domain;
+        public final TestCluster cluster;
+        public final List<XmppServer> servers = new ArrayList<>();
         final List<Integer> ports = new CopyOnWriteArrayList<>();
         final FederationStore settings;
 
         /** What {@code xmpp refusals} would show, as the sender and the description. */
-        final List<String> refusals = new CopyOnWriteArrayList<>();
+        public final List<String> refusals = new CopyOnWriteArrayList<>();
 
         private final LoginListener journal = new LoginListener() {
             @Override
@@ -272,7 +272,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         }
 
         /** Binds the resource {@code r} of a user, who needs no account for that. */
-        Wire client(int node, String user) throws IOException {
+        public Wire client(int node, String user) throws IOException {
             Wire wire = Wire.authenticated(ServerInternals.clientAddress(servers.get(node)), domain, user, "");
             wire.send(
                             "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>r</resource></bind></iq>")
@@ -281,7 +281,7 @@ final class FederatedNetwork implements RemoteServerDialer, AutoCloseable {
         }
 
         /** Like {@link #client}, and sends initial presence. */
-        Wire available(int node, String user) throws IOException {
+        public Wire available(int node, String user) throws IOException {
             Wire wire = client(node, user);
             wire.send("<presence/>").until("<presence[^>]*>");
             return wire;

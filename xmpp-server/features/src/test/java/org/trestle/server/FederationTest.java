@@ -26,7 +26,7 @@ import org.trestle.server.FederatedNetwork.Site;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("slow")
 @Tag("selection")
-final class FederationTest {
+public final class FederationTest {
     private static final String JOIN = "'><x xmlns='http://jabber.org/protocol/muc'/></presence>";
 
     private FederatedNetwork network;
@@ -45,7 +45,7 @@ final class FederationTest {
         network.close();
     }
 
-    static String chat(String to, Object body) {
+    public static String chat(String to, Object body) {
         return "<message to='" + to + "' type='chat' id='m" + body + "'><body>" + body + "</body></message>";
     }
 

@@ -10,38 +10,37 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 
 /** Sends IQ requests for a peer and waits for the responses. */
-final class IqRequester {
+public final class IqRequester {
     private final Peer peer;
     private final String prefix;
     private int number;
 
-    IqRequester(Peer peer) {
+    public IqRequester(Peer peer) {
         this.peer = peer;
         this.prefix = peer.jid + "-asks-";
     }
 
     /** Returns the only child of the result, or null if it has none. */
-    @Nullable
-    Element result(Iq.Type type, String to, String xml) throws Exception {
+    public @Nullable Element result(Iq.Type type, String to, String xml) throws Exception {
         return ask(type, to, xml, Iq.Type.RESULT).content().elements().stream()
                 .findFirst()
                 .orElse(null);
     }
 
-    Element get(String to, String xml) throws Exception {
+    public Element get(String to, String xml) throws Exception {
         Element result = result(Iq.Type.GET, to, xml);
         assertNotNull(result);
         return result;
     }
 
-    Element set(String to, String xml) throws Exception {
+    public Element set(String to, String xml) throws Exception {
         Element result = result(Iq.Type.SET, to, xml);
         assertNotNull(result);
         return result;
     }
 
     /** Expects an error response with this condition and returns its {@code error} element. */
-    Element refused(Iq.Type type, String to, String xml, StanzaError.Condition condition) throws Exception {
+    public Element refused(Iq.Type type, String to, String xml, StanzaError.Condition condition) throws Exception {
         Iq answer = ask(type, to, xml, Iq.Type.ERROR);
         Element error = answer.child("error", "jabber:client");
         assertNotNull(error);

@@ -37,11 +37,11 @@ import org.trestle.feature.ldap.LdapService;
 import org.trestle.feature.ldap.TestLdapServer;
 
 /** A complete server whose domain can be connected to an LDAP server in this process, and the console for it. */
-abstract class LdapFixture extends RealServers {
-    static final String OPEN =
+public abstract class LdapFixture extends RealServers {
+    public static final String OPEN =
             "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>";
 
-    final TestLdapServer ldap = new TestLdapServer();
+    public final TestLdapServer ldap = new TestLdapServer();
 
     /** The vCard properties that were written, as text, in order. */
     final List<String> vcards = new CopyOnWriteArrayList<>();
@@ -120,12 +120,12 @@ abstract class LdapFixture extends RealServers {
         return new LdapCommands(cluster.node(0), service(), () -> List.of(TestCluster.DOMAIN));
     }
 
-    Accounts accounts() {
+    public Accounts accounts() {
         return cluster.node(0).accounts;
     }
 
     /** Connects the domain to the LDAP server, with further options. */
-    void configure(String options) throws IOException {
+    public void configure(String options) throws IOException {
         assertContains(
                 command(
                         TestLdapServer.SERVICE_PASSWORD,
@@ -134,7 +134,7 @@ abstract class LdapFixture extends RealServers {
                 "SUCCESS");
     }
 
-    String sync(String options) throws IOException {
+    public String sync(String options) throws IOException {
         return command("", "sync trestle.test " + options);
     }
 
@@ -152,7 +152,7 @@ abstract class LdapFixture extends RealServers {
     }
 
     /** Logs in with the password "secret" and binds a resource. */
-    Wire session(String name) throws IOException {
+    public Wire session(String name) throws IOException {
         Wire wire = Wire.client(clients(0), name, "desk");
         wires.add(wire);
         return wire;
@@ -194,24 +194,24 @@ abstract class LdapFixture extends RealServers {
         return response.startsWith("<success") ? "success" : response.replaceAll("<failure [^>]*><([a-z-]+).*", "$1");
     }
 
-    static String roster(Wire client) throws IOException {
+    public static String roster(Wire client) throws IOException {
         return client.send("<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>")
                 .until("<iq [^>]*id='roster'.*?</iq>")
                 .group();
     }
 
-    static void addContact(Wire client, String jid, String group) throws IOException {
+    public static void addContact(Wire client, String jid, String group) throws IOException {
         client.send("<iq type='set' id='add'><query xmlns='jabber:iq:roster'><item jid='" + jid + "'><group>" + group
                         + "</group></item></query></iq>")
                 .until("id='add'");
     }
 
-    static void assertConnected(Wire client) throws IOException {
+    public static void assertConnected(Wire client) throws IOException {
         client.send("<iq type='get' id='alive'><ping xmlns='urn:xmpp:ping'/></iq>")
                 .until("id='alive'");
     }
 
-    static void assertContains(String text, String... parts) {
+    public static void assertContains(String text, String... parts) {
         for (String part : parts) {
             assertTrue(text.contains(part), () -> part + " is missing from " + text);
         }

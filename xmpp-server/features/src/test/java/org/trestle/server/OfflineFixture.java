@@ -15,8 +15,8 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /** Three nodes, the account of Bob, and a session of Alice, for the tests of offline messages (XEP-0160). */
-abstract class OfflineFixture {
-    static final String TABLE = "of-account.offline";
+public abstract class OfflineFixture {
+    public static final String TABLE = "of-account.offline";
     static final String BOB = "bob@trestle.test";
 
     TestCluster cluster;

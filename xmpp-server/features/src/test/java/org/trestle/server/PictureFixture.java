@@ -20,7 +20,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Derives from the stanzas that a peer has received, on all its streams, what it believes about the others. */
-abstract class PictureFixture extends ReplicatedClusterFixture {
+public abstract class PictureFixture extends ReplicatedClusterFixture {
     private static final String ROSTER = "jabber:iq:roster";
 
     private final Map<Jid, List<Stanza>> received = new HashMap<>();
@@ -32,14 +32,14 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
         pass(1);
     }
 
-    void pass(int seconds) throws Exception {
+    public void pass(int seconds) throws Exception {
         for (int i = 0; i < seconds; i++) {
             cluster.timers.advance(Duration.ofSeconds(1));
             cluster.settle();
         }
     }
 
-    static Presence presence(Presence.Type type, @Nullable Jid to, String status) {
+    public static Presence presence(Presence.Type type, @Nullable Jid to, String status) {
         return Presence.of(
                 type,
                 null,
@@ -48,22 +48,22 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
     }
 
     /** Sends a stanza, and waits for its effects. */
-    void send(Peer sender, Stanza stanza) throws Exception {
+    public void send(Peer sender, Stanza stanza) throws Exception {
         sender.send(stanza);
         cluster.settle();
         cluster.settle();
     }
 
-    void status(Peer sender, String text) throws Exception {
+    public void status(Peer sender, String text) throws Exception {
         send(sender, presence(Presence.Type.AVAILABLE, null, text));
     }
 
-    void subscribe(Peer subscriber, Peer publisher) throws Exception {
+    public void subscribe(Peer subscriber, Peer publisher) throws Exception {
         send(subscriber, Presence.of(Presence.Type.SUBSCRIBE, null, publisher.jid.bare()));
         send(publisher, Presence.of(Presence.Type.SUBSCRIBED, null, subscriber.jid.bare()));
     }
 
-    void requestRoster(Peer peer) throws Exception {
+    public void requestRoster(Peer peer) throws Exception {
         send(
                 peer,
                 Iq.of(
@@ -74,7 +74,7 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
                         Element.of("query", ROSTER).build()));
     }
 
-    List<Stanza> received(Peer peer) throws Exception {
+    public List<Stanza> received(Peer peer) throws Exception {
         cluster.settle();
         cluster.settle();
         List<Stanza> all = received.computeIfAbsent(peer.jid, first -> new ArrayList<>());
@@ -82,7 +82,7 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
         return all;
     }
 
-    List<Presence> received(Peer peer, Presence.Type type) throws Exception {
+    public List<Presence> received(Peer peer, Presence.Type type) throws Exception {
         return received(peer).stream()
                 .filter(each -> each instanceof Presence presence && presence.type() == type)
                 .map(Presence.class::cast)
@@ -90,7 +90,7 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
     }
 
     /** Returns the status of each other address that the peer shows as available. */
-    Map<Jid, String> available(Peer peer) throws Exception {
+    public Map<Jid, String> available(Peer peer) throws Exception {
         Map<Jid, String> shown = new HashMap<>();
         for (Stanza each : received(peer)) {
             if (each instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
@@ -105,17 +105,17 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
         return shown;
     }
 
-    void awaitAvailable(Peer peer, Map<Jid, String> expected) throws Exception {
+    public void awaitAvailable(Peer peer, Map<Jid, String> expected) throws Exception {
         TestCluster.awaitCondition(
                 peer.jid + " shows " + expected.keySet(), () -> available(peer).equals(expected));
     }
 
-    static String statusOf(Presence presence) {
+    public static String statusOf(Presence presence) {
         Element status = presence.child("status", Namespaces.CLIENT);
         return status == null ? "" : status.text();
     }
 
-    Set<Jid> roster(Peer peer) throws Exception {
+    public Set<Jid> roster(Peer peer) throws Exception {
         Set<Jid> contacts = new HashSet<>();
         for (Stanza each : received(peer)) {
             Element query = each.child("query", ROSTER);
@@ -132,7 +132,7 @@ abstract class PictureFixture extends ReplicatedClusterFixture {
     }
 
     /** Resumes a session that had enabled resumption before it received anything. */
-    Peer resume(Peer old, String id, TestCluster.Node node) throws Exception {
+    public Peer resume(Peer old, String id, TestCluster.Node node) throws Exception {
         Peer fresh = new Peer(cluster.loop(), old.jid.bare());
         assertInstanceOf(
                 ResumeResult.Resumed.class,

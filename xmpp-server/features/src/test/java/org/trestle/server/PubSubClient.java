@@ -25,12 +25,12 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
 
 /** A peer that speaks publish-subscribe. It sorts the stanzas that it receives, and answers queries for its capabilities. */
-final class PubSubClient {
-    static final String PUBSUB = "http://jabber.org/protocol/pubsub";
+public final class PubSubClient {
+    public static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     static final String INFO = "http://jabber.org/protocol/disco#info";
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
-    final Peer peer;
+    public final Peer peer;
     final Jid jid;
 
     /** How often the server has asked for this client's capabilities. */
@@ -40,7 +40,7 @@ final class PubSubClient {
     private List<String> interests = List.of();
     private int requests;
 
-    PubSubClient(Peer peer) {
+    public PubSubClient(Peer peer) {
         this(peer, peer.jid);
     }
 
@@ -79,7 +79,7 @@ final class PubSubClient {
         return "<pubsub xmlns='" + PUBSUB + "#owner'>" + content + "</pubsub>";
     }
 
-    static String publication(String node, String id, String payload, String... options) {
+    public static String publication(String node, String id, String payload, String... options) {
         return pubsub("<publish node='%s'><item id='%s'>%s</item></publish>".formatted(node, id, payload)
                 + (options.length == 0 ? "" : "<publish-options>" + form(options) + "</publish-options>"));
     }
@@ -148,7 +148,7 @@ final class PubSubClient {
         }
     }
 
-    Presence presenceFrom(Jid from) throws Exception {
+    public Presence presenceFrom(Jid from) throws Exception {
         return (Presence) next(stanza -> stanza instanceof Presence && from.equals(stanza.from()));
     }
 
@@ -182,13 +182,13 @@ final class PubSubClient {
     }
 
     /** Sends a request without waiting for the response, and returns its ID. */
-    String send(Iq.Type type, Object to, String xml) {
+    public String send(Iq.Type type, Object to, String xml) {
         String id = "request~" + ++requests;
         peer.send(Iq.of(type, jid, Jid.of(to.toString()), id, Element.parse(xml)));
         return id;
     }
 
-    Iq response(String id) throws Exception {
+    public Iq response(String id) throws Exception {
         return (Iq) next(stanza -> stanza instanceof Iq iq && iq.id().equals(id));
     }
 
@@ -202,7 +202,7 @@ final class PubSubClient {
         return response.content().xml().replace('"', '\'');
     }
 
-    String get(Object to, String xml) throws Exception {
+    public String get(Object to, String xml) throws Exception {
         return content(request(Iq.Type.GET, to, xml));
     }
 
@@ -211,7 +211,7 @@ final class PubSubClient {
     }
 
     /** Sends a set to the client's own account. */
-    String set(String xml) throws Exception {
+    public String set(String xml) throws Exception {
         return set(jid.bare(), xml);
     }
 

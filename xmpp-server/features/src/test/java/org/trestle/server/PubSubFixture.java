@@ -9,11 +9,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.trestle.protocol.jid.BareJid;
 
 /** Two nodes with a store, and Alice and Bob on different nodes. */
-abstract class PubSubFixture {
+public abstract class PubSubFixture {
     static final BareJid ALICE = BareJid.of("alice@trestle.test");
     static final BareJid BOB = BareJid.of("bob@trestle.test");
     static final String SERVICE = "pubsub.trestle.test";
-    static final String VALUE = "<v xmlns='urn:test'/>";
+    public static final String VALUE = "<v xmlns='urn:test'/>";
 
     TestCluster cluster;
     PubSubClient alice;

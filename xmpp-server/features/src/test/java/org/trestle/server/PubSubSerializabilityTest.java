@@ -48,7 +48,7 @@ final class PubSubSerializabilityTest extends SerializabilityFixture {
 
     /** Every operation here writes, after it has read on the store's thread. */
     @Override
-    void awaitDecision(int node) throws Exception {
+    public void awaitDecision(int node) throws Exception {
         TestCluster.awaitCondition(
                 "the change is submitted", () -> cluster.log().held(cluster.node(node).id) > 0);
     }

@@ -11,10 +11,10 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 
 /** Alice's phone has registered at a mock push service, which has a domain of its own and is connected to the third node. */
-abstract class PushFixture extends ReplicatedClusterFixture {
-    static final String ALICE = "alice@" + TestCluster.DOMAIN;
-    static final String SERVICE = "cb3." + TestCluster.DOMAIN;
-    static final String PUBSUB = "http://jabber.org/protocol/pubsub";
+public abstract class PushFixture extends ReplicatedClusterFixture {
+    public static final String ALICE = "alice@" + TestCluster.DOMAIN;
+    public static final String SERVICE = "cb3." + TestCluster.DOMAIN;
+    public static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     static final Duration THROTTLE_INTERVAL = Duration.ofSeconds(5);
 
     Peer service;
@@ -25,7 +25,7 @@ abstract class PushFixture extends ReplicatedClusterFixture {
         new IqRequester(alice).result(Iq.Type.SET, ALICE, enable(SERVICE, "phone", "s3cret"));
     }
 
-    static String enable(String service, String node, String secret) {
+    public static String enable(String service, String node, String secret) {
         return "<enable xmlns='urn:xmpp:push:0' jid='" + service + "' node='" + node
                 + "'><x xmlns='jabber:x:data' type='submit'>" + "<field var='secret'><value>" + secret
                 + "</value></field></x></enable>";
@@ -43,13 +43,13 @@ abstract class PushFixture extends ReplicatedClusterFixture {
         bob.send(Message.of(Message.Type.CHAT, null, alice.jid, Element.parse(xml)));
     }
 
-    void advance(Duration time) throws Exception {
+    public void advance(Duration time) throws Exception {
         cluster.settle();
         cluster.timers.advance(time);
         cluster.settle();
     }
 
-    Iq expectPush() throws Exception {
+    public Iq expectPush() throws Exception {
         Iq push = assertInstanceOf(Iq.class, service.expect());
         assertEquals(TestCluster.DOMAIN, push.from().toString());
         assertEquals(
@@ -57,7 +57,7 @@ abstract class PushFixture extends ReplicatedClusterFixture {
         return push;
     }
 
-    void expectNoPush() throws Exception {
+    public void expectNoPush() throws Exception {
         advance(THROTTLE_INTERVAL);
         service.expectNothing();
     }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.auth.accounts.Accounts;
 
 /** Every way in which the access of Alice's phone can be revoked. */
-enum Revocation {
+public enum Revocation {
     DEVICE_LOGOUT,
     LOGOUT_OF_ALL_DEVICES,
     PASSWORD_RESET,
@@ -16,13 +16,13 @@ enum Revocation {
     DISABLING,
     DELETION;
 
-    static final String ALICE = "alice@" + TestCluster.DOMAIN;
+    public static final String ALICE = "alice@" + TestCluster.DOMAIN;
 
     /**
      * Commits the revocation. An account that was disabled or deleted is restored at once, which must not restore anything
      * that was revoked. No directory entry is removed here, so that the nodes have to end the sessions by themselves.
      */
-    void apply(Accounts accounts, String device) throws Exception {
+    public void apply(Accounts accounts, String device) throws Exception {
         CompletionStage<?> done = switch (this) {
             case DEVICE_LOGOUT -> accounts.revocations().revoke(ALICE, List.of(device));
             case LOGOUT_OF_ALL_DEVICES -> accounts.revocations().revoke(ALICE, null);

@@ -26,13 +26,13 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /** A cluster with Jitsi Meet and a state budget of 10 MiB, of which rooms may use 2 MiB. */
-abstract class RoomBudgetFixture {
+public abstract class RoomBudgetFixture {
     static final String SERVICE = "conference." + TestCluster.DOMAIN;
     static final Duration CLEANUP_PERIOD = Duration.ofSeconds(31);
 
-    TestCluster cluster;
+    public TestCluster cluster;
     Conference meet;
-    Tables tables;
+    public Tables tables;
     OperatorRoomAdministration directory;
 
     @BeforeEach
@@ -57,11 +57,11 @@ abstract class RoomBudgetFixture {
                         Long.toString(bytes).getBytes(StandardCharsets.US_ASCII)));
     }
 
-    void commit(Change.Builder change) throws Exception {
+    public void commit(Change.Builder change) throws Exception {
         assertTrue(await(tables.commit(change.build())).applied());
     }
 
-    static <T> T await(CompletionStage<T> stage) throws Exception {
+    public static <T> T await(CompletionStage<T> stage) throws Exception {
         return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -71,27 +71,27 @@ abstract class RoomBudgetFixture {
         cluster.settle();
     }
 
-    Peer anonymous() throws Exception {
+    public Peer anonymous() throws Exception {
         return cluster.node(0).client(UUID.randomUUID().toString(), "web");
     }
 
-    Peer account(String name) throws Exception {
+    public Peer account(String name) throws Exception {
         return cluster.node(1).client(name, "desk");
     }
 
-    Peer guest(String name) throws Exception {
+    public Peer guest(String name) throws Exception {
         await(cluster.node(0)
                 .accounts
                 .addGuest(name + "@" + TestCluster.DOMAIN, "guest-password", Instant.EPOCH.plusSeconds(86_400)));
         return account(name);
     }
 
-    static BareJid room(String name) {
+    public static BareJid room(String name) {
         return BareJid.of(name + "@" + SERVICE);
     }
 
     /** Enters a room, or updates the presence in it, with a status of this length. Returns the room's answer. */
-    static Stanza presence(Peer who, BareJid room, int statusBytes) throws Exception {
+    public static Stanza presence(Peer who, BareJid room, int statusBytes) throws Exception {
         String nick = String.valueOf(who.jid.local());
         String id = UUID.randomUUID().toString();
         who.send(new Presence(
@@ -117,7 +117,7 @@ abstract class RoomBudgetFixture {
         return answer(who.send(new Message(Message.Type.GROUPCHAT, room, null, id, null, Payload.of(content))), id);
     }
 
-    static Stanza set(Peer who, BareJid room, String xml) throws Exception {
+    public static Stanza set(Peer who, BareJid room, String xml) throws Exception {
         return RoomFixture.last(RoomFixture.ask(who, Iq.Type.SET, room.toString(), xml));
     }
 
@@ -146,7 +146,7 @@ abstract class RoomBudgetFixture {
                 .value();
     }
 
-    double refusals(LimitedResource pool) {
+    public double refusals(LimitedResource pool) {
         return cluster.nodes.stream()
                 .mapToDouble(node -> node.counted(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, pool.id()))
                 .sum();

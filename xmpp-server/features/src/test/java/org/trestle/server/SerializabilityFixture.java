@@ -19,22 +19,22 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Iq;
 
 /** Checks that two operations which are decided from the same state on two nodes end as they do in one of their serial orders. */
-abstract class SerializabilityFixture {
+public abstract class SerializabilityFixture {
     /** Starts on a node, and returns the means to wait for its result. */
-    interface Action {
+    public interface Action {
         Callable<String> start(int node) throws Exception;
     }
 
-    interface Setup {
+    public interface Setup {
         void run() throws Exception;
     }
 
-    record Operation(String name, Action action) {}
+    public record Operation(String name, Action action) {}
 
-    TestCluster cluster;
+    public TestCluster cluster;
 
     /** Distinguishes the names of each trial. It is removed from the results. */
-    String trial = "";
+    public String trial = "";
 
     private final Map<String, PubSubClient> clients = new HashMap<>();
     private int trials;
@@ -50,7 +50,7 @@ abstract class SerializabilityFixture {
     }
 
     /** Returns an operation whose result is that it has succeeded, or the message of its failure. */
-    static Operation onStore(String name, IntFunction<CompletionStage<?>> change) {
+    public static Operation onStore(String name, IntFunction<CompletionStage<?>> change) {
         return new Operation(name, node -> {
             CompletionStage<String> result = change.apply(node)
                     .thenApply(done -> "done")
@@ -60,7 +60,7 @@ abstract class SerializabilityFixture {
     }
 
     /** Connects the users of this trial to both nodes. */
-    void connect() throws Exception {
+    public void connect() throws Exception {
         for (PubSubClient earlier : clients.values()) {
             earlier.peer.closeStream();
         }
@@ -71,16 +71,16 @@ abstract class SerializabilityFixture {
         }
     }
 
-    PubSubClient client(int node, String user) {
+    public PubSubClient client(int node, String user) {
         return clients.get(user + node);
     }
 
-    BareJid account(String user) {
+    public BareJid account(String user) {
         return BareJid.of(user + trial + "@" + TestCluster.DOMAIN);
     }
 
     /** Returns an IQ set whose result is its error, if it has one. */
-    Operation request(String user, Supplier<Object> to, Supplier<String> xml) {
+    public Operation request(String user, Supplier<Object> to, Supplier<String> xml) {
         return new Operation(user + " to " + to.get() + ": " + xml.get(), node -> {
             PubSubClient client = client(node, user);
             String id = client.send(Iq.Type.SET, to.get(), xml.get());
@@ -92,7 +92,7 @@ abstract class SerializabilityFixture {
     }
 
     /** Tries every pair of the operations. */
-    void assertSerializable(Setup setup, Callable<Object> state, Operation... operations) throws Exception {
+    public void assertSerializable(Setup setup, Callable<Object> state, Operation... operations) throws Exception {
         List<String> anomalies = new ArrayList<>();
         boolean orderMatters = false;
         for (int one = 0; one < operations.length; one++) {
@@ -138,7 +138,7 @@ abstract class SerializabilityFixture {
     }
 
     /** Waits until the operation on a node has submitted its change, or has found that there is none. */
-    void awaitDecision(int node) throws Exception {
+    public void awaitDecision(int node) throws Exception {
         cluster.settle();
     }
 }

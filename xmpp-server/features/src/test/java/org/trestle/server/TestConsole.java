@@ -9,20 +9,20 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Terminal;
 
 /** Runs {@code xmpp} commands in this process. */
-final class TestConsole {
+public final class TestConsole {
     private TestConsole() {}
 
     /** Runs the words of a command line, which must have no quotes, and returns the output. */
-    static String run(List<ConsoleCommand<?>> commands, String line) throws IOException {
+    public static String run(List<ConsoleCommand<?>> commands, String line) throws IOException {
         return run(commands, line, "");
     }
 
     /** Like {@link #run(List, String)}, and answers each prompt and each request for a file with the secret. */
-    static String run(List<ConsoleCommand<?>> commands, String line, String secret) throws IOException {
+    public static String run(List<ConsoleCommand<?>> commands, String line, String secret) throws IOException {
         return run(commands, List.of(line.strip().split(" +")), secret);
     }
 
-    static String run(List<ConsoleCommand<?>> commands, List<String> words, String secret) throws IOException {
+    public static String run(List<ConsoleCommand<?>> commands, List<String> words, String secret) throws IOException {
         StringBuilder output = new StringBuilder();
         new CommandDispatcher(commands).run(new CommandLineInvocation("xmpp", words), new Terminal() {
             @Override

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A minimal WebSocket client with which a test sends raw elements and matches the responses. */
 public final class WebWire implements AutoCloseable {
-    static final String OPEN = "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='trestle.test' version='1.0'/>";
+    public static final String OPEN =
+            "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='trestle.test' version='1.0'/>";
 
     private final BlockingQueue<String> frames = new LinkedBlockingQueue<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
@@ -67,7 +68,7 @@ public final class WebWire implements AutoCloseable {
     }
 
     /** Returns a client that has authenticated but not bound a resource. */
-    static WebWire authenticated(int port, String account) throws Exception {
+    public static WebWire authenticated(int port, String account) throws Exception {
         WebWire wire = new WebWire(port);
         wire.send(OPEN).until("<stream:features.*</stream:features>");
         wire.send(Wire.auth(account)).until("<success[^>]*>");
@@ -75,7 +76,7 @@ public final class WebWire implements AutoCloseable {
         return wire;
     }
 
-    static WebWire client(int port, String account, String resource) throws Exception {
+    public static WebWire client(int port, String account, String resource) throws Exception {
         WebWire wire = authenticated(port, account);
         wire.send(
                         "<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>"
@@ -107,12 +108,12 @@ public final class WebWire implements AutoCloseable {
     }
 
     /** Waits for the WebSocket to close and returns its close code. */
-    int closed() throws Exception {
+    public int closed() throws Exception {
         return closed.get(90, TimeUnit.SECONDS);
     }
 
     /** Aborts the connection without a close frame. */
-    void abort() {
+    public void abort() {
         socket.abort();
     }
 
