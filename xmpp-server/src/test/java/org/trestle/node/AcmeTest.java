@@ -37,6 +37,7 @@ import org.trestle.admin.settings.HostedDomain;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.jitsi.Conference;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
@@ -61,7 +62,6 @@ import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.server.Conference;
 
 /** Tests ACME with two nodes of one cluster and a CA that alternates its validation requests between them. */
 @Timeout(120)

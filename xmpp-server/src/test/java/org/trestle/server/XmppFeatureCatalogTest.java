@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.feature.standard.XmppFeatureCatalog;
+import org.trestle.feature.support.DoapFile;
 import org.trestle.node.Capabilities;
 import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.Feature;

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.feature.groups.GroupStore;
+import org.trestle.feature.muc.RoomFixture;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.feature.roster.RosterImportExport;

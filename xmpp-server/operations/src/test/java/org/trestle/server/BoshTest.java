@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.feature.support.BoshWire;
+import org.trestle.feature.support.WebWire;
 import org.trestle.net.ListenerConnectionLimiter;
 
 /** Tests complete servers with BOSH clients (XEP-0124, XEP-0206). */

@@ -17,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.feature.support.BoshWire;
+import org.trestle.feature.support.WebWire;
 import org.trestle.net.peer.ConnectionPeer;
 
 /** A draining or fenced node refuses in ways that make proxies and clients try the next node. */

@@ -36,6 +36,7 @@ import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
+import org.trestle.feature.muc.RoomFixture;
 import org.trestle.operations.backup.TestBackup;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;

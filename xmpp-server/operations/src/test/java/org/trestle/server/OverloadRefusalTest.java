@@ -10,6 +10,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.support.BoshWire;
+import org.trestle.feature.support.WebWire;
 import org.trestle.net.admission.BusyGate;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ConnectionPeer;

@@ -31,6 +31,8 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.base.crypto.Hmac;
+import org.trestle.feature.support.BoshWire;
+import org.trestle.feature.support.WebWire;
 
 /** Replays the logins of Conversations and Monal, with SASL2, Bind 2 and FAST, against two complete servers. */
 @Tag("slow")

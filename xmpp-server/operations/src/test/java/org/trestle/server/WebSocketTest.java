@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.support.WebWire;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.xmpp.stream.StreamError;
 

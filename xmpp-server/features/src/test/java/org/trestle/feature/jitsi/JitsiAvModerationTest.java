@@ -2,12 +2,12 @@ package org.trestle.feature.jitsi;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.json;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.sendToService;
-import static org.trestle.server.Conference.until;
-import static org.trestle.server.Conference.user;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.json;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.sendToService;
+import static org.trestle.feature.jitsi.Conference.until;
+import static org.trestle.feature.jitsi.Conference.user;
 
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,6 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 
 /**

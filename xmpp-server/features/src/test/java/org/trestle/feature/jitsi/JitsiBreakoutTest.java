@@ -3,14 +3,14 @@ package org.trestle.feature.jitsi;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.item;
-import static org.trestle.server.Conference.json;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.present;
-import static org.trestle.server.Conference.sendToService;
-import static org.trestle.server.Conference.until;
-import static org.trestle.server.Conference.user;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.item;
+import static org.trestle.feature.jitsi.Conference.json;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.present;
+import static org.trestle.feature.jitsi.Conference.sendToService;
+import static org.trestle.feature.jitsi.Conference.until;
+import static org.trestle.feature.jitsi.Conference.user;
 
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,6 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 
 /** Tests breakout rooms. Alice is a moderator; bob and carol are not. Each uses a different node. */

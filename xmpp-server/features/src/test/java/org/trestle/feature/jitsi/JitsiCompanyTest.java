@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.Conference.DOMAIN;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.json;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.present;
-import static org.trestle.server.Conference.until;
+import static org.trestle.feature.jitsi.Conference.DOMAIN;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.json;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.present;
+import static org.trestle.feature.jitsi.Conference.until;
 
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -45,7 +45,6 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 

@@ -1,10 +1,10 @@
 package org.trestle.feature.jitsi;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.json;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.sendToService;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.json;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.sendToService;
 
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,6 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 
 /** Tests file sharing in a meeting. Alice is a moderator; bob is not. */

@@ -4,15 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.Conference.MUC;
-import static org.trestle.server.Conference.codes;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.item;
-import static org.trestle.server.Conference.json;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.present;
-import static org.trestle.server.Conference.until;
-import static org.trestle.server.Conference.user;
+import static org.trestle.feature.jitsi.Conference.MUC;
+import static org.trestle.feature.jitsi.Conference.codes;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.item;
+import static org.trestle.feature.jitsi.Conference.json;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.present;
+import static org.trestle.feature.jitsi.Conference.until;
+import static org.trestle.feature.jitsi.Conference.user;
 
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -31,9 +32,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
-import org.trestle.server.RoomFixture;
 
 /** Tests the lobby. Alice is the moderator; bob and carol arrive later. Each uses a different node. */
 final class JitsiLobbyTest {

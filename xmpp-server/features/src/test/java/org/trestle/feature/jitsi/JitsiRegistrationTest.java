@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.register.RegisterFeature;
-import org.trestle.server.Conference;
 import org.trestle.server.RealServers;
 import org.trestle.server.TestCluster;
 import org.trestle.server.Wire;

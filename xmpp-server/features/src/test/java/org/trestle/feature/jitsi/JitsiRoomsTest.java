@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.server.Conference.codes;
-import static org.trestle.server.Conference.enter;
-import static org.trestle.server.Conference.item;
-import static org.trestle.server.Conference.nick;
-import static org.trestle.server.Conference.present;
-import static org.trestle.server.Conference.room;
-import static org.trestle.server.Conference.until;
+import static org.trestle.feature.jitsi.Conference.codes;
+import static org.trestle.feature.jitsi.Conference.enter;
+import static org.trestle.feature.jitsi.Conference.item;
+import static org.trestle.feature.jitsi.Conference.nick;
+import static org.trestle.feature.jitsi.Conference.present;
+import static org.trestle.feature.jitsi.Conference.room;
+import static org.trestle.feature.jitsi.Conference.until;
 
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,6 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
-import org.trestle.server.Conference;
 import org.trestle.server.Peer;
 
 /** Tests how the rooms of Jitsi Meet differ from ordinary rooms. */

@@ -6,7 +6,6 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.server.Conference;
 import org.trestle.server.TestCluster;
 
 final class PeerPrioritiesTest {

@@ -37,7 +37,7 @@ import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.server.TestCapabilities;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.store.ShiftedTimers;
 
 /** Members of one cluster in this process, with shared tables, direct RPCs and a clock that the test advances. */

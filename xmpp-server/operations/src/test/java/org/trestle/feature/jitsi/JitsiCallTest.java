@@ -10,9 +10,8 @@ import java.util.regex.Matcher;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.server.Conference;
+import org.trestle.feature.support.WebWire;
 import org.trestle.server.WebServers;
-import org.trestle.server.WebWire;
 import org.trestle.server.Wire;
 
 /**

@@ -18,12 +18,11 @@ import org.trestle.feature.jitsi.token.TokenMechanisms;
 import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.jitsi.token.TokenSettings.KeyType;
 import org.trestle.feature.jitsi.token.Tokens;
+import org.trestle.feature.support.WebWire;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
-import org.trestle.server.Conference;
 import org.trestle.server.TestCluster;
 import org.trestle.server.WebServers;
-import org.trestle.server.WebWire;
 import org.trestle.server.Wire;
 
 /** Tests browsers with a token in their URL, and the effect of the token in a meeting. */

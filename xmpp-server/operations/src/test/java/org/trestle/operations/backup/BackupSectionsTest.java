@@ -26,9 +26,9 @@ import org.trestle.base.io.UnreadableDataException;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.shell.UnusableFileException;
-import org.trestle.server.TestCapabilities;
 
 /** The sections that follow the tables in a backup. */
 final class BackupSectionsTest {

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.server.TestCapabilities;
 
 @Tag("slow")
 final class BackupTest {

@@ -1,0 +1,166 @@
+package org.trestle.feature.connector;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.trestle.protocol.form.DataForm;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.server.TestCluster;
+
+/** The memory of a bridge's program with one call, which the first participant moderates. */
+final class FakeCallProgram {
+    static final String MUC = "http://jabber.org/protocol/muc";
+
+    enum Kind {
+        /** It has only roles, and refuses all requests. */
+        SIMPLE,
+        /** Like {@link #SIMPLE}, but it leaves the joins of unknown users unanswered once the call has a moderator. */
+        WAITING_ROOM,
+        /** It follows XEP-0045, and locks a new room. */
+        STANDARD
+    }
+
+    /** The local parts of the joins, in their order. */
+    final List<String> joins = new ArrayList<>();
+    /** The role of each occupant by its local part, which is also its nickname. */
+    final Map<String, String> roles = new LinkedHashMap<>();
+
+    final Map<String, String> affiliations = new HashMap<>();
+    final Map<String, String> config = new HashMap<>();
+    final Set<String> invited = new HashSet<>();
+    final Set<String> refused = new HashSet<>();
+    final List<String> chat = new ArrayList<>();
+    boolean refusesRequests;
+    boolean ignoresRequests;
+    boolean isLocked;
+
+    private final Kind kind;
+    private final Jid call;
+    private final Consumer<Stanza> output;
+
+    FakeCallProgram(Kind kind, Jid call, Consumer<Stanza> output) {
+        this.kind = kind;
+        this.call = call;
+        this.output = output;
+        this.refusesRequests = kind != Kind.STANDARD;
+    }
+
+    void handle(Stanza stanza) {
+        String name = stanza.from().local();
+        if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
+            remove(name);
+        } else if (stanza instanceof Presence presence) {
+            join(presence, name);
+        } else if (stanza instanceof Message) {
+            chat.add(name + (roles.containsKey(name) ? "" : " from outside") + " to " + roles.keySet());
+        } else if (stanza instanceof Iq iq && iq.isRequest() && name != null && !ignoresRequests) {
+            request(iq, name);
+        }
+    }
+
+    private void join(Presence presence, String name) {
+        joins.add(name);
+        Element request = presence.child("x", MUC);
+        Element password = request == null ? null : request.child("password", MUC);
+        boolean isNew = roles.isEmpty() && !config.containsKey("persistentroom");
+        String affiliation = affiliations.getOrDefault(name, "none");
+        if (refused.contains(name) || affiliation.equals("outcast")) {
+            refuse(presence, Condition.FORBIDDEN);
+        } else if (roles.containsKey(name)) {
+            announce(name, Presence.Type.AVAILABLE);
+        } else if (kind != Kind.STANDARD) {
+            if (isNew || kind == Kind.SIMPLE || invited.contains(name)) {
+                roles.put(name, isNew ? "moderator" : "participant");
+                announce(name, Presence.Type.AVAILABLE);
+            }
+        } else if (isNew) {
+            isLocked = true;
+            affiliations.put(name, "owner");
+            roles.put(name, "moderator");
+            announce(name, Presence.Type.AVAILABLE, "201");
+        } else if (isLocked) {
+            refuse(presence, Condition.ITEM_NOT_FOUND);
+        } else if (!Objects.equals(config.get("roomsecret"), password == null ? null : password.text())
+                && config.containsKey("roomsecret")) {
+            refuse(presence, Condition.NOT_AUTHORIZED);
+        } else if (config.containsKey("membersonly") && affiliation.equals("none")) {
+            refuse(presence, Condition.REGISTRATION_REQUIRED);
+        } else {
+            roles.put(name, affiliation.equals("owner") ? "moderator" : "participant");
+            announce(name, Presence.Type.AVAILABLE);
+        }
+    }
+
+    private void request(Iq iq, String sender) {
+        Element query = iq.children().get(0);
+        Element form = query.child("x", DataForm.NAMESPACE);
+        Element item = query.child("item", MUC + "#admin");
+        if (refusesRequests || !"owner".equals(affiliations.get(sender))) {
+            refuse(iq, Condition.FORBIDDEN);
+            return;
+        }
+        if (form != null) {
+            isLocked = false;
+            form.children()
+                    .forEach(field -> config.put(
+                            field.attribute("var").replace("muc#roomconfig_", ""),
+                            field.children().get(0).text()));
+        } else if (item.attribute("role") != null) {
+            roles.put(item.attribute("nick"), item.attribute("role"));
+            announce(item.attribute("nick"), Presence.Type.AVAILABLE);
+        } else {
+            String name = Jid.of(item.attribute("jid")).local();
+            String affiliation = item.attribute("affiliation");
+            affiliations.put(name, affiliation);
+            if (affiliation.equals("outcast")) {
+                remove(name, "301");
+            } else if (roles.replace(name, affiliation.equals("owner") ? "moderator" : "participant") != null) {
+                announce(name, Presence.Type.AVAILABLE);
+            }
+        }
+        output.accept(iq.result());
+    }
+
+    void remove(String name, String... codes) {
+        if (roles.containsKey(name)) {
+            announce(name, Presence.Type.UNAVAILABLE, codes);
+            roles.remove(name);
+            if (roles.isEmpty() && !config.containsKey("persistentroom")) {
+                affiliations.clear();
+                config.clear();
+            }
+        }
+    }
+
+    /** Sends a participant its own presence. */
+    private void announce(String name, Presence.Type type, String... codes) {
+        StringBuilder user = new StringBuilder("<x xmlns='" + MUC + "#user'><item role='" + roles.get(name) + "'");
+        if (kind == Kind.STANDARD) {
+            user.append(" affiliation='" + affiliations.getOrDefault(name, "none") + "'");
+        }
+        user.append("/><status code='110'/>");
+        List.of(codes).forEach(code -> user.append("<status code='" + code + "'/>"));
+        output.accept(Presence.of(
+                type,
+                Jid.of(call + "/" + name),
+                Jid.of(name + "@" + TestCluster.DOMAIN + "/desk"),
+                Element.parse(user + "</x>")));
+    }
+
+    private void refuse(Stanza stanza, Condition condition) {
+        output.accept(StanzaError.of(condition).error(stanza));
+    }
+}
