@@ -54,8 +54,7 @@ final class AttackTableTest {
     }
 
     private static boolean isOfDeploy(String tests, String name) throws IOException {
-        Path source = Path.of(
-                "..", "deploy", "system-tests", "src", "test", "java", "org", "trestle", "deploy", tests + ".java");
+        Path source = Path.of("../deploy/system-tests/src/test/java/org/trestle/deploy/turn", tests + ".java");
         return Files.exists(source) && Files.readString(source).contains("    @Test\n    void " + name + "(");
     }
 

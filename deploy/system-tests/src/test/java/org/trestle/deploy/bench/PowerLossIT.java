@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.deploy.Programs;
-import org.trestle.deploy.Shell;
 import org.trestle.deploy.bench.pause.PowerLoss;
+import org.trestle.deploy.support.Programs;
+import org.trestle.deploy.support.Shell;
 
 /** The peers of a process that has lost power get neither a close nor a reset, and the other connections keep working. */
 @Tag("system")

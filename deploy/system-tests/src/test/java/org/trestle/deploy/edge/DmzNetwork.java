@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.trestle.deploy.Shell;
+import org.trestle.deploy.support.Shell;
 
 /**
  * Simulates the network of the edge tutorial with namespaces and nftables.

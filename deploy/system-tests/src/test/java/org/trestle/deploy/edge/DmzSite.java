@@ -15,10 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.trestle.deploy.AdminSocket;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.ZoneServer;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
+import org.trestle.deploy.support.AdminSocket;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.ZoneServer;
 
 /** Three nodes, a call bridge and two edges in a {@link DmzNetwork}, with the DNS servers of both sides. */
 final class DmzSite implements AutoCloseable {

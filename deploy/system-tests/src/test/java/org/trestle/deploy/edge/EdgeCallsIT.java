@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.PageScript;
-import org.trestle.deploy.Programs;
-import org.trestle.deploy.RelayedCall;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
 import org.trestle.deploy.edge.GuestBrowser.Guest;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.Programs;
+import org.trestle.deploy.support.client.PageScript;
+import org.trestle.deploy.support.client.RelayedCall;
 
 /** The edge scenarios with calls in browsers, apart from those in {@link EdgeIT}. */
 @Tag(EdgeScenarios.EXTENDED)

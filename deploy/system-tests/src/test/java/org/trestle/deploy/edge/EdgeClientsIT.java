@@ -26,12 +26,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.deploy.AdminSocket;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.ChannelBindingLogin;
-import org.trestle.deploy.RawClient;
-import org.trestle.deploy.RelayedCall;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
+import org.trestle.deploy.support.AdminSocket;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.client.ChannelBindingLogin;
+import org.trestle.deploy.support.client.RawClient;
+import org.trestle.deploy.support.client.RelayedCall;
 import org.trestle.edge.protocol.TunnelTicket;
 
 /** The edge scenarios that need no browser. */

@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.FakeTime;
-import org.trestle.deploy.RelayedCall;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.FakeTime;
+import org.trestle.deploy.support.client.RelayedCall;
 
 /**
  * Scenario 14: each case introduces one fault, and the doctor must name its cause in the first line. The doctor reports refusals for

@@ -18,11 +18,11 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.Programs;
-import org.trestle.deploy.RawClient;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
 import org.trestle.deploy.edge.GuestBrowser.Guest;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.Programs;
+import org.trestle.deploy.support.client.RawClient;
 
 /** The edge scenarios that every test run includes. */
 @Tag("browser")

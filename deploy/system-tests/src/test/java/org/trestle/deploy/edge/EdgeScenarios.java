@@ -13,8 +13,8 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.deploy.Programs;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
+import org.trestle.deploy.support.Programs;
 
 /**
  * The base of the scenario classes. The scenarios of one class share a site, which is set up by following the tutorial and is

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.TutorialPage;
+import org.trestle.deploy.manual.TutorialPage;
+import org.trestle.deploy.support.Await;
 
 /**
  * Sets up a site by following the edge tutorial, and compares the output with the page. Addresses, the domain, file names and tokens

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.trestle.deploy.Programs;
+import org.trestle.deploy.support.Programs;
 
 /** Chromium on a simulated host, controlled through {@code src/test/javascript/guests.mjs}. Each guest has its own page. */
 final class GuestBrowser implements AutoCloseable {

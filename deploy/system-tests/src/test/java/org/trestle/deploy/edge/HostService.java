@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.NodeProcess;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.NodeProcess;
 
 /** A node, call bridge or edge on a simulated host. This class stands in for its systemd unit. */
 public final class HostService {

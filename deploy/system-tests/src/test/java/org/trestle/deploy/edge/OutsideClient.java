@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.DirectTls;
-import org.trestle.deploy.RawClient;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.client.DirectTls;
+import org.trestle.deploy.support.client.RawClient;
 
 /** Connects from one source address to one host, with XMPP or HTTP. It accepts any certificate. */
 record OutsideClient(String source, String host) {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.Shell;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.Shell;
 
 /**
  * One network namespace per host, joined by a bridge to which the test process is attached too. No host has a default route,

@@ -29,10 +29,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.deploy.AdminSocket;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.RawClient;
-import org.trestle.deploy.Shell;
+import org.trestle.deploy.support.AdminSocket;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.Shell;
+import org.trestle.deploy.support.client.RawClient;
 
 /**
  * Federates a cluster with real Prosody and ejabberd. The cases share one {@link FederationSite}, so those that stop servers

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
-import org.trestle.deploy.AdminSocket;
-import org.trestle.deploy.Await;
-import org.trestle.deploy.DirectTls;
-import org.trestle.deploy.NodeProcess;
-import org.trestle.deploy.Programs;
-import org.trestle.deploy.RawClient;
-import org.trestle.deploy.Shell;
 import org.trestle.deploy.federation.FederationCa.Kind;
+import org.trestle.deploy.support.AdminSocket;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.NodeProcess;
+import org.trestle.deploy.support.Programs;
+import org.trestle.deploy.support.Shell;
+import org.trestle.deploy.support.client.DirectTls;
+import org.trestle.deploy.support.client.RawClient;
 
 /**
  * A three-node cluster, Prosody, ejabberd and nsd on {@link FederationHosts}. With {@code -Dtrestle.timed=true} the cluster has

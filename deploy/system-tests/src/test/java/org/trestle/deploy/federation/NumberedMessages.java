@@ -9,7 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.trestle.deploy.RawClient;
+import org.trestle.deploy.support.client.RawClient;
 
 /** Sends numbered messages at a steady rate across a fault, and verifies that each arrives and that none overtakes another. */
 final class NumberedMessages {

@@ -1,0 +1,5 @@
+/** Tests of backups, restores and rollbacks. */
+@NullMarked
+package org.trestle.deploy.backup;
+
+import org.jspecify.annotations.NullMarked;

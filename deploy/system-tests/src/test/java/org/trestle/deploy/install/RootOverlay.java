@@ -1,0 +1,40 @@
+package org.trestle.deploy.install;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.trestle.deploy.support.Programs;
+import org.trestle.deploy.support.Shell;
+import org.trestle.deploy.support.TestResources;
+
+/** A writable copy of a minimal Debian system, whose changes stay in memory. */
+final class RootOverlay {
+    private RootOverlay() {}
+
+    /** Mounts the copy as the subdirectory {@code machine} of an empty directory, until {@code closing} is closed. */
+    static Path mount(Path place, TestResources closing) throws IOException, InterruptedException {
+        Shell.run("mount", "-t", "tmpfs", "tmpfs", place.toString());
+        // A lazy unmount succeeds even if a process is left, so deleting the directory never descends into the copy.
+        closing.add(() -> Shell.run("umount", "--lazy", place.toString()));
+        for (String folder : List.of("new", "work", "machine")) {
+            Files.createDirectory(place.resolve(folder));
+        }
+        Path root = place.resolve("machine");
+        String layers =
+                "lowerdir=" + image() + ",upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
+        Shell.run("mount", "-t", "overlay", "overlay", "-o", layers, root.toString());
+        closing.add(() -> Shell.run("umount", "--lazy", root.toString()));
+        return root;
+    }
+
+    /** Returns the directory of the system. The first call on a host downloads and builds it. */
+    private static String image() throws IOException, InterruptedException {
+        Programs.need("debootstrap");
+        Shell.Result built = Shell.tryRun("system-tests/src/test/sh/machine-image");
+        assertEquals(0, built.exit(), built.text());
+        return built.text().lines().reduce((earlier, later) -> later).orElseThrow();
+    }
+}

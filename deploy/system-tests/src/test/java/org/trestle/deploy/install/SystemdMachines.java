@@ -1,0 +1,113 @@
+package org.trestle.deploy.install;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.deploy.support.Namespaces;
+import org.trestle.deploy.support.Shell;
+import org.trestle.deploy.support.TestResources;
+
+/** Three minimal Debian machines with systemd, needrestart and Docker's bridge, and without Java. */
+public final class SystemdMachines implements AutoCloseable {
+    public static final List<Integer> ALL = List.of(1, 2, 3);
+
+    /** The command prefix that keeps the variables of this host out of a machine. */
+    static final List<String> ENVIRONMENT =
+            List.of("env", "-i", "-C", "/", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive");
+
+    private record Machine(Path root, SystemdContainer container) {}
+
+    private final Namespaces network;
+    private final Path scratch;
+    private final Map<Integer, Machine> machines = new HashMap<>();
+    private final Map<Integer, TestResources> resources = new HashMap<>();
+
+    public SystemdMachines(Namespaces network, Path scratch) {
+        this.network = network;
+        this.scratch = scratch;
+    }
+
+    public void bootAll() throws IOException, InterruptedException {
+        for (int node : ALL) {
+            network.addDockerBridge(node);
+            network.addDefaultRoute(node);
+            boot(node);
+        }
+    }
+
+    /** Kills a machine's node without warning, and discards the machine. */
+    void destroy(int node) throws IOException, InterruptedException {
+        run(node, "systemctl kill --signal=KILL trestle");
+        machines.remove(node);
+        resources.remove(node).close();
+    }
+
+    boolean exists(int node) {
+        return machines.containsKey(node);
+    }
+
+    /** Boots an empty machine, with the name and address that belong to this number. */
+    void boot(int node) throws IOException, InterruptedException {
+        String name = "node" + node;
+        TestResources closing = new TestResources();
+        resources.put(node, closing);
+        Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing);
+        Files.writeString(root.resolve("etc/hostname"), name + "\n");
+        Files.writeString(root.resolve("etc/hosts"), "127.0.0.1 localhost\n127.0.1.1 " + name + "\n");
+        SystemdContainer container = SystemdContainer.boot(root, scratch.resolve(name + ".log"), network.path(node));
+        assumeTrue(container != null, "systemd does not start in a container here");
+        machines.put(node, new Machine(root, closing.add(container)));
+    }
+
+    /** Copies a file into the machine's root directory. */
+    public void copy(int node, Path file) throws IOException {
+        Files.copy(file, machines.get(node).root().resolve(file.getFileName()));
+    }
+
+    /** Copies a file out of the machine's root directory. */
+    Path fetch(int node, String name) throws IOException {
+        return Files.copy(machines.get(node).root().resolve(name), scratch.resolve(name));
+    }
+
+    /** Returns the command prefix that runs one more argument as a shell command on the machine. */
+    List<String> shell(int node) {
+        List<String> words = new ArrayList<>(machines.get(node).container().wrapper());
+        words.addAll(ENVIRONMENT);
+        words.addAll(List.of("sh", "-c"));
+        return words;
+    }
+
+    /** Runs a shell command that must succeed, and returns its output. */
+    public String run(int node, String command) throws IOException, InterruptedException {
+        Shell.Result result = tryRun(node, command);
+        if (result.exit() != 0) {
+            throw new AssertionError("node" + node + "# " + command + "\n" + result.text()
+                    + tryRun(node, "journalctl --unit trestle --lines 40").text());
+        }
+        return result.text();
+    }
+
+    Shell.Result tryRun(int node, String command) throws IOException, InterruptedException {
+        List<String> words = shell(node);
+        words.add(command);
+        return Shell.tryRun(words.toArray(String[]::new));
+    }
+
+    /** Kills the nodes first, because they would take turns to stop. */
+    @Override
+    public void close() throws IOException, InterruptedException {
+        try {
+            for (int node : machines.keySet()) {
+                tryRun(node, "systemctl kill --signal=KILL trestle; systemctl stop trestle");
+            }
+        } finally {
+            resources.values().forEach(TestResources::close);
+        }
+    }
+}

@@ -1,0 +1,637 @@
+package org.trestle.deploy.upgrade;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jivesoftware.smack.XMPPException.XMPPErrorException;
+import org.jivesoftware.smack.packet.Message;
+import org.jivesoftware.smack.packet.StanzaError;
+import org.jivesoftware.smack.roster.RosterEntry;
+import org.jivesoftware.smackx.muc.Affiliate;
+import org.jivesoftware.smackx.muc.MultiUserChat;
+import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.jivesoftware.smackx.vcardtemp.VCardManager;
+import org.jivesoftware.smackx.vcardtemp.packet.VCard;
+import org.jose4j.jws.AlgorithmIdentifiers;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.keys.HmacKey;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.jxmpp.jid.impl.JidCreate;
+import org.jxmpp.jid.parts.Resourcepart;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.deploy.support.Await;
+import org.trestle.deploy.support.ConnectorProcess;
+import org.trestle.deploy.support.NodeProcess;
+import org.trestle.deploy.support.Shell;
+import org.trestle.deploy.support.client.AccountReader;
+import org.trestle.deploy.support.client.RawClient;
+import org.trestle.deploy.support.client.TestClient;
+import org.trestle.deploy.support.client.TestComponent;
+import org.trestle.deploy.support.client.WebApi;
+
+/** Data directories and backups that a released version wrote open completely in this version. */
+@Timeout(400)
+@Tag("system")
+final class ReleasedDataIT {
+    /** The first port of the cluster that wrote the data. Its members look for each other there. */
+    private static final int BASE = 21000;
+
+    /** Shortly before the invitations in the data of feature levels 6 to 9 expire. */
+    private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
+
+    private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
+
+    @TempDir
+    Path directory;
+
+    private final List<NodeProcess> nodes = new ArrayList<>();
+
+    @AfterEach
+    void stop() throws Exception {
+        for (NodeProcess node : nodes) {
+            node.kill();
+        }
+    }
+
+    private void unpack(String archive) throws Exception {
+        Path file =
+                Path.of(ReleasedDataIT.class.getResource("/released/" + archive).toURI());
+        Shell.run("tar", "-xzf", file.toString(), "-C", directory.toString());
+    }
+
+    private void open(String archive) throws Exception {
+        unpackCluster(archive);
+        start(nodes);
+    }
+
+    private void unpackCluster(String archive) throws Exception {
+        unpack(archive);
+        for (int i = 1; i <= 3; i++) {
+            nodes.add(new NodeProcess(directory.resolve("node" + i), "node" + i, "127.0.0." + i, BASE, List.of())
+                    .withCheapJava());
+        }
+    }
+
+    private static void start(List<NodeProcess> started) throws Exception {
+        for (NodeProcess node : started) {
+            node.start();
+        }
+        for (NodeProcess node : started) {
+            node.awaitConsole();
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> node + " serves: " + node.tail(),
+                    () -> node.state().matches("LEADER|FOLLOWER"));
+        }
+    }
+
+    private static void assertOutputContains(NodeProcess node, String command, String... words) {
+        String output = node.list(command.split(" "));
+        for (String word : words) {
+            assertTrue(output.contains(word), () -> node + "$ " + command + " lacks " + word + ":\n" + output);
+        }
+    }
+
+    @Test
+    @Tag("selection")
+    void formatOne() throws Exception {
+        open("data-b93d099.tar.gz");
+        for (NodeProcess node : nodes) {
+            assertOutputContains(node, "xmpp multi_domain list", "second.test");
+            assertOutputContains(
+                    node,
+                    "xmpp user list",
+                    "alice@trestle.test",
+                    "bob@",
+                    "admin@",
+                    "carol@",
+                    "dave@",
+                    "erin@second.test");
+            assertOutputContains(node, "xmpp admin list", "admin@trestle.test");
+            assertOutputContains(
+                    node, "xmpp callbridge list --show-secrets", "cb1", "cb2", "cb3", "cms1", "kvgP1SRzWVabhiPVAb1");
+            assertOutputContains(node, "xmpp contact list", "abuse");
+            assertOutputContains(node, "xmpp", "trestle.test", "Max sessions per user : 7");
+            assertOutputContains(
+                    node, "turn credentials list", "expressway", "epoch 1", "epoch 2", "dave@trestle.test");
+        }
+        try (TestClient dave = TestClient.login(nodes.get(1), "dave", "dave-pw", "r")) {
+            dave.awaitBody("wait for me — ünïcode");
+            dave.awaitBody("welcome back");
+            try (TestClient renamed = TestClient.login(nodes.get(0), "dave", "dave-pw", "r")) {
+                assertNotEquals(dave.jid(), renamed.jid(), "a resource that is in use is renamed");
+            }
+        }
+        try (TestClient carol = TestClient.login(nodes.get(2), "carol", "pässwörd carol", "r")) {
+            assertEquals(
+                    List.of("alice@trestle.test", "dave@trestle.test"),
+                    carol.roster().getEntries().stream()
+                            .map(RosterEntry::getJid)
+                            .map(Object::toString)
+                            .sorted()
+                            .toList());
+        }
+    }
+
+    @Test
+    void featureLevelFour() throws Exception {
+        open("data-f69d8dc0.tar.gz");
+        assertOutputContains(nodes.get(0), "dns", "pinned.example. 300 IN A 192.0.2.7");
+        for (NodeProcess node : nodes) {
+            hasTheSettingsOfLevelFour(node);
+        }
+        hasTheUserDataOfLevelFour(nodes.get(1));
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(2), "watcher", "watcher-password"), "f69d8dc0");
+    }
+
+    @Test
+    void anOlderClusterServesWithoutAMemberThatDoesNotReturn() throws Exception {
+        unpackCluster("data-f69d8dc0.tar.gz");
+        start(nodes.subList(0, 2));
+        assertOutputContains(nodes.get(0), "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
+        hasTheUserDataOfLevelFour(nodes.get(1));
+
+        start(nodes.subList(2, 3));
+        assertOutputContains(nodes.get(2), "xmpp cluster status", "Feature level: " + Cluster.CURRENT_LEVEL + "\n");
+        hasTheSettingsOfLevelFour(nodes.get(2));
+    }
+
+    @Test
+    void theBackupOfFeatureLevelFourIsRestored() throws Exception {
+        NodeProcess node = restore("data-f69d8dc0.tar.gz");
+        hasTheSettingsOfLevelFour(node);
+        hasTheUserDataOfLevelFour(node);
+    }
+
+    @Test
+    void featureLevelFive() throws Exception {
+        open("data-69846306.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "69846306");
+
+        // The backup has no account identities. A rollback must tell a new account from a new password nevertheless.
+        nodes.get(1).command("xmpp", "user", "del", "ivan@trestle.test");
+        nodes.get(1).commandWithInput("another\n", "xmpp", "user", "add", "ivan@trestle.test", "--password-file", "-");
+        assertContains(
+                backup(nodes.get(2), "rollback --restore-access all --force"),
+                "users: 1 replaced by another account of the same name (ivan@trestle.test), 2 changed back");
+        new ReleasedStoreContent(directory, nodes.get(0)).assertCompleteOn(nodes.get(1), secret("bob@"));
+    }
+
+    @Test
+    void theBackupOfFeatureLevelFiveIsRestored() throws Exception {
+        NodeProcess node = restore("data-69846306.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+    }
+
+    @Test
+    void featureLevelSix() throws Exception {
+        open("data-6b32529a.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelSix(node);
+        }
+        // Only the data directories have the invitation, because backups omit open links.
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "122d758d8056", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "6b32529a");
+    }
+
+    @Test
+    void theBackupOfFeatureLevelSixIsRestored() throws Exception {
+        NodeProcess node = restore("data-6b32529a.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelSix(node);
+    }
+
+    @Test
+    void theSitesSignOnAndBackupScheduleOfFeatureLevelSix() throws Exception {
+        unpack("settings-6b32529a.tar.gz");
+        NodeProcess node =
+                new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
+        nodes.add(node);
+        node.configure("trestle.site = berlin");
+        node.start();
+        node.awaitConsole();
+        assertOutputContains(node, "site status", "Preferred site of the leader: berlin", "Redundancy: required");
+        assertOutputContains(node, "backup schedule", "/var/tmp/trestle-backups", "02:30");
+        assertOutputContains(
+                node,
+                "xmpp oidc status",
+                "--issuer https://127.0.0.1:9/realms/company",
+                "--client-id trestle",
+                "--secret-file (stored)",
+                "--scopes openid profile groups",
+                "--username-claim preferred_username",
+                "--roles-claim groups",
+                "--user-role staff",
+                "--admin-role operators",
+                "--max-days 14");
+    }
+
+    @Test
+    void featureLevelSeven() throws Exception {
+        open("data-a3c45704.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelSeven(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "a5e6b76bf0ed", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "a3c45704");
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    private void theReleasedConnectorConfigurationWorks() throws Exception {
+        try (ConnectorProcess connector = new ConnectorProcess(directory)) {
+            connector.start();
+            TestComponent.connect(
+                            new InetSocketAddress("127.0.0.1", connector.componentPort()),
+                            "cb2.trestle.test",
+                            secret("cb2."))
+                    .close();
+        }
+    }
+
+    @Test
+    void theBackupOfFeatureLevelSevenIsRestored() throws Exception {
+        NodeProcess node = restore("data-a3c45704.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelSeven(node);
+    }
+
+    @Test
+    void theCallRecordsOfFeatureLevelSeven() throws Exception {
+        unpack("calls-a3c45704.tar.gz");
+        NodeProcess node =
+                new NodeProcess(directory.resolve("node1"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
+        nodes.add(node);
+        node.start();
+        node.awaitConsole();
+        String call = "18f19d6d-7b4d-3eca-ab85-44cdc6dad014";
+        assertOutputContains(
+                node,
+                "call history list --json",
+                call,
+                "Planung Süd",
+                "\"started\":\"2026-12-30T02:09:36Z\"",
+                "\"durationSeconds\":5",
+                "\"peakParticipants\":2");
+        assertOutputContains(
+                node,
+                "call history participants " + call + " --json",
+                "Zoë & Co",
+                "guest633676084969@trestle.example",
+                "\"left\":\"2026-12-30T02:09:40Z\"",
+                "Inès",
+                "ines@trestle.example",
+                "\"reason\":\"left\"");
+    }
+
+    @Test
+    void featureLevelEight() throws Exception {
+        open("data-ccea2428.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelEight(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "a92e024e9b7b", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ccea2428");
+        assertChangesNothing("settings-1.2.conf");
+        assertChangesNothing("export-1.2.conf");
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    @Test
+    void theBackupOfFeatureLevelEightIsRestored() throws Exception {
+        NodeProcess node = restore("data-ccea2428.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelEight(node);
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelNine() throws Exception {
+        open("data-ecafed2a.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelNine(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "cee41d7b2d18", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ecafed2a");
+        assertChangesNothing("settings-1.2.conf");
+        // An apply would replace the released record, so these files are only compared.
+        assertContains(settings("diff", "export-1.2.conf", "--json"), "\"differs\":false");
+        assertContains(
+                settings("diff", "settings-1.3.conf", "--name", "office", "--prune-managed", "--json"),
+                "\"differs\":false");
+        prunesWhatTheReleasedRecordManages();
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelNineIsRestored() throws Exception {
+        NodeProcess node = restore("data-ecafed2a.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelNine(node);
+        prunesWhatTheReleasedRecordManages();
+    }
+
+    /** This version never applies the complete file, so only the record that the release has written names the space. */
+    private void prunesWhatTheReleasedRecordManages() throws Exception {
+        Path file = directory.resolve("settings-1.3.conf");
+        Files.writeString(file, Files.readString(file).replaceAll("(?m)^spaces .*", ""));
+        settings("apply", "settings-1.3.conf", "--name", "office", "--prune-managed");
+        String spaces = nodes.get(0).list("space", "list");
+        assertFalse(spaces.contains("Stand-up"), spaces);
+        assertContains(spaces, "Rückblick");
+        assertOutputContains(nodes.get(0), "xmpp callbridge list", "cb8", "cb9");
+    }
+
+    private void assertChangesNothing(String file) throws Exception {
+        assertContains(settings("apply", file, "--json"), "\"changed\":false");
+    }
+
+    /** Runs a command of {@code trestle settings}, which must succeed, with a file of the archive. */
+    private String settings(String verb, String file, String... options) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                "settings",
+                verb,
+                directory.resolve(file).toString(),
+                "--node",
+                nodes.get(0).directory().toString()));
+        command.addAll(List.of(options));
+        return Shell.run(command.toArray(String[]::new));
+    }
+
+    private void hasTheSettingsOfLevelSix(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "-Eso3q7O05If8lJ2ZMz0cw", "1deXZXwxI6VAiKj5Ab1");
+    }
+
+    private void hasTheSettingsOfLevelSeven(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "lkrxOvAuPhvSWiyq8b0Hzw", "WxHF7zDrtjbC9jSoAb1");
+        hasTheGuestAndCallSettings(node, "bkscxK_NYo6ZZ9RLCbM7MQ");
+    }
+
+    private void hasTheSettingsOfLevelEight(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "eC0IGZmna3HC_n_QIgE0wA", "PdDqO86PtnQVtSJxAb1");
+        hasTheGuestAndCallSettings(node, "xXleHuyqlf-ZQPoaNcINVw");
+        hasTheEntriesOfTheSettingsFile(node);
+    }
+
+    private void hasTheSettingsOfLevelNine(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "Bf0-hR9f1vDY5wwSSbbmSg", "fs3VXOcOwjkuZsioAb1");
+        hasTheGuestAndCallSettings(node, "aLkTHm-cKJlCOrBpioVozw");
+        hasTheEntriesOfTheSettingsFile(node);
+        assertOutputContains(node, "space show 4005", "Stand-up");
+        assertOutputContains(
+                node,
+                "xmpp callbridge list --show-secrets",
+                Files.readString(directory.resolve("cb8.secret")).strip());
+        String export = node.list("settings", "export");
+        assertTrue(export.matches("(?s).*\\bcb8 \\{[^}]*}[^}]*handover = true.*"), export);
+    }
+
+    private void hasTheEntriesOfTheSettingsFile(NodeProcess node) throws IOException {
+        assertOutputContains(node, "space show 4004", "Rückblick", "bob@trestle.test");
+        assertOutputContains(node, "turn credentials list", "gateway");
+        assertOutputContains(
+                node,
+                "xmpp callbridge list --show-secrets",
+                Files.readString(directory.resolve("cb9.secret")).strip());
+    }
+
+    private static void hasTheGuestAndCallSettings(NodeProcess node, String spaceSecret) {
+        assertOutputContains(node, "xmpp group show Everybody", "admin@", "alice@", "bob@", "carol@");
+        assertOutputContains(node, "xmpp room show helpdesk@conference.trestle.test", "Hilfe-Süd", "persistent");
+        assertOutputContains(node, "xmpp reach list", "guests may reach helpdesk@conference.trestle.test");
+        assertOutputContains(node, "call history status", ": 77", "127.0.0.1");
+        assertOutputContains(node, "api status", "cisco");
+        assertOutputContains(
+                node,
+                "space show 9009",
+                "bob@trestle.test",
+                "Users skip waiting : true",
+                "/join/9009?secret=" + spaceSecret);
+    }
+
+    private void hasTheGroupsAndPolicies(NodeProcess node, String spaceSecret, String componentSecret)
+            throws Exception {
+        assertOutputContains(
+                node,
+                "xmpp group show Sales",
+                "Vertrieb-Süd",
+                "alice@trestle.test",
+                "carol@trestle.test",
+                "sales@conference.trestle.test (owner)");
+        assertOutputContains(node, "xmpp component list", "sms.trestle.test", "roster upload");
+        assertOutputContains(node, "xmpp invite policy --json", "\"policy\":\"users\"");
+        assertOutputContains(node, "xmpp spam strangers --json", "\"allowed\":\"local\"");
+        assertOutputContains(node, "xmpp room creators --json", "\"allowed\":\"accounts\"");
+        assertOutputContains(node, "xmpp room defaults", ": 17");
+        assertOutputContains(node, "space show 8008", "Sales", "/join/8008?secret=" + spaceSecret);
+        TestComponent.connect(
+                        new InetSocketAddress(node.address(), node.componentPort()),
+                        "sms.trestle.test",
+                        componentSecret)
+                .close();
+        try (AccountReader alice = new AccountReader(node, "alice", secret("alice@"))) {
+            assertContains(alice.ask("get", "", "<query xmlns='jabber:iq:roster'/>"), "<group>Sales</group>");
+            assertContains(
+                    alice.ask(
+                            "get",
+                            "sales@conference.trestle.test",
+                            "<query xmlns='http://jabber.org/protocol/muc#admin'><item affiliation='owner'/></query>"),
+                    "carol@trestle.test");
+        }
+    }
+
+    private NodeProcess restore(String archive) throws Exception {
+        unpack(archive);
+        NodeProcess node =
+                new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
+        nodes.add(node);
+        node.start();
+        node.awaitConsole();
+        backup(node, "restore");
+        return node;
+    }
+
+    /** Runs a command with the released backup, in the directory where a rollback saves the previous state. */
+    private String backup(NodeProcess node, String command) throws Exception {
+        Files.writeString(directory.resolve("passphrase"), "a long passphrase here\n");
+        return Shell.run(
+                "sh",
+                "-c",
+                "cd \"$1\" && \"$2\" " + command + " released.bak --password-file passphrase --node \"$3\"",
+                "sh",
+                directory.toString(),
+                NodeProcess.DISTRIBUTION.resolve("bin/backup").toString(),
+                node.directory().toString());
+    }
+
+    private void hasTheSettingsOfLevelFour(NodeProcess node) throws Exception {
+        assertOutputContains(
+                node,
+                "xmpp user list",
+                "admin@trestle.test (admin)",
+                "alice@",
+                "bob@",
+                "carol@",
+                "dave@",
+                "focus@auth.meet.test");
+        assertOutputContains(node, "user list", "script (api)", "watcher (audit)");
+        assertOutputContains(
+                node, "xmpp callbridge list --show-secrets", secret("cb1."), secret("cb2."), secret("cb3."));
+        assertOutputContains(node, "xmpp anonymous list", "open.test", "meet.test");
+        assertOutputContains(node, "xmpp muc list", "rooms.trestle.test", "conference.trestle.test: 1 room");
+        assertOutputContains(node, "xmpp jitsi status", "conference.meet.test", "my_app", "HS256");
+        assertOutputContains(node, "turn credentials list", "expressway", "epoch 1");
+        assertContains(new WebApi(node, "script", "script-password").get("/api/v1/turnServers"), "192.0.2.9");
+    }
+
+    private void hasTheUserDataOfLevelFour(NodeProcess node) throws Exception {
+        try (TestClient dave = TestClient.login(node, "dave", "dävé pw", "r");
+                TestClient alice = TestClient.login(node, "alice", secret("alice@"), "r");
+                TestClient bob = TestClient.login(node, "bob", secret("bob@"), "r")) {
+            dave.awaitBody("wait for me");
+            assertTrue(alice.roster().getGroup("Board").contains(dave.bare()));
+
+            MultiUserChat board = board(alice);
+            board.join(Resourcepart.from("alice"), "plum");
+            for (int line = 0; line < 3; line++) {
+                alice.awaitBody("line " + line);
+            }
+            alice.await("the subject", Message.class, message -> "Budget ü".equals(message.getSubject()));
+            assertEquals(
+                    "Vorstand Süd",
+                    MultiUserChatManager.getInstanceFor(alice.connection())
+                            .getRoomInfo(board.getRoom())
+                            .getName());
+            assertEquals(List.of("alice@trestle.test"), addresses(board.getOwners()));
+            assertEquals(List.of("bob@trestle.test"), addresses(board.getMembers()));
+            assertEquals(List.of("carol@trestle.test"), addresses(board.getOutcasts()));
+            VCard card = VCardManager.getInstanceFor(alice.connection()).loadVCard(board.getRoom());
+            assertNotEquals(
+                    new VCard().getChildElementXML().toString(),
+                    card.getChildElementXML().toString());
+
+            assertRefused(StanzaError.Condition.registration_required, dave, "plum");
+            assertRefused(StanzaError.Condition.not_authorized, bob, "pear");
+            board(bob).join(Resourcepart.from("bob"), "plum");
+        }
+        try (RawClient focus = RawClient.tls(node, "127.0.0.1")) {
+            focus.login("auth.meet.test", "focus", "focus-password");
+        }
+        assertContains(loginWithToken(node, "a-secret-of-at-least-thirty-two-characters"), "<success");
+        assertContains(loginWithToken(node, "another-secret-of-thirty-two-characters"), "<failure");
+    }
+
+    private static void hasTheReleasedRoutesAndMetrics(WebApi api, String release) throws IOException {
+        Set<String> present = new TreeSet<>();
+        api.get("/metrics")
+                .lines()
+                .filter(line -> line.startsWith("# TYPE "))
+                .forEach(line -> present.add("metric " + line.split(" ")[2]));
+        try (JsonParser json = new JsonFactory().createParser(api.get("/api/openapi.json"))) {
+            while (json.nextToken() != null) {
+                String[] place =
+                        json.getParsingContext().pathAsPointer().toString().split("/");
+                if (place.length == 4 && place[1].equals("paths")) {
+                    present.add("route " + place[3].toUpperCase(Locale.ROOT) + " " + place[2].replace("~1", "/"));
+                }
+            }
+        }
+        List<String> released = Files.readAllLines(SURFACES.resolve("surface-" + release + ".txt")).stream()
+                .filter(line -> line.startsWith("metric ") || line.startsWith("route "))
+                .toList();
+        assertTrue(released.size() > 150, "the list of released routes and metrics is complete");
+        assertEquals(
+                List.of(),
+                released.stream().filter(line -> !present.contains(line)).toList());
+    }
+
+    /** Logs in to the Jitsi domain over BOSH with a token that is signed with the secret, and returns the response. */
+    private static String loginWithToken(NodeProcess node, String secret) throws Exception {
+        JsonWebSignature token = new JsonWebSignature();
+        token.setPayload("{\"iss\":\"my_app\",\"aud\":\"jitsi\",\"sub\":\"*\",\"room\":\"*\",\"exp\":"
+                + Instant.now().plusSeconds(600).getEpochSecond() + "}");
+        token.setAlgorithmHeaderValue(AlgorithmIdentifiers.HMAC_SHA256);
+        token.setKey(new HmacKey(secret.getBytes(StandardCharsets.UTF_8)));
+        WebApi api = new WebApi(node, "watcher", "watcher-password");
+        String path = "/http-bind?token=" + token.getCompactSerialization();
+        String body = "<body xmlns='http://jabber.org/protocol/httpbind' xmlns:xmpp='urn:xmpp:xbosh' ";
+        String created = api.post(
+                path, "text/xml", body + "rid='1' to='meet.test' wait='30' hold='1' ver='1.6' xmpp:version='1.0'/>");
+        return api.post(
+                path,
+                "text/xml",
+                body + "rid='2' sid='" + RawClient.attribute(created, "sid")
+                        + "'><auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='ANONYMOUS'>=</auth></body>");
+    }
+
+    private static MultiUserChat board(TestClient client) throws IOException {
+        return MultiUserChatManager.getInstanceFor(client.connection())
+                .getMultiUserChat(JidCreate.entityBareFrom("board@conference.trestle.test"));
+    }
+
+    private static void assertRefused(StanzaError.Condition condition, TestClient client, String password) {
+        XMPPErrorException refusal = assertThrows(
+                XMPPErrorException.class, () -> board(client).join(Resourcepart.from("visitor"), password));
+        assertEquals(condition, refusal.getStanzaError().getCondition());
+    }
+
+    private static List<String> addresses(List<Affiliate> affiliates) {
+        return affiliates.stream()
+                .map(affiliate -> affiliate.getJid().toString())
+                .toList();
+    }
+
+    private static void assertContains(String text, String part) {
+        assertTrue(text.contains(part), () -> part + " is missing from " + text);
+    }
+
+    /** Returns the password or secret from the archive's credentials file, for the name that starts with the prefix. */
+    private String secret(String prefix) throws IOException {
+        return Files.readAllLines(directory.resolve("credentials")).stream()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.split(" ")[1])
+                .findFirst()
+                .orElseThrow();
+    }
+}
