@@ -103,8 +103,9 @@
     <test.omittedTiers>slow system browser release extended kubernetes</test.omittedTiers>
     <!-- The same for the integration tests of deploy/system-tests. -->
     <it.tags>${test.tags}</it.tags>
-    <!-- With -Donly=MODULE, the modules below that one are compiled, but not tested. -->
+    <!-- Skips the unit tests, but not the integration tests. -Dit.test sets it, unless -Dtest is given too. -->
     <unit.skip>${skipTests}</unit.skip>
+    <unit.skipWithNamedIT>true</unit.skipWithNamedIT>
     <it.excludedGroups>extended</it.excludedGroups>
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. The XML reports have only that of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -962,7 +963,7 @@
         <test.omittedTiers/>
       </properties>
     </profile>
-    <!-- A test that -Dtest names runs whatever its tier is, unless it is extended. -->
+    <!-- With -Dtest, only the named tests run, whatever their tier is, unless they are extended. -->
     <profile>
       <id>named-test</id>
       <activation>
@@ -974,9 +975,61 @@
         <test.tags>any() | none()</test.tags>
         <test.omittedTiers/>
         <helm.skip>${skipTests}</helm.skip>
+        <skipITs>true</skipITs>
+        <unit.skipWithNamedIT>${skipTests}</unit.skipWithNamedIT>
+        <!-- Most modules lack the class. Instead, .ci/require-tests fails the last module if no test has run. -->
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
+      <build>
+        <plugins>
+          <!-- The option replaces the includes and excludes of all executions, so Jazzer's tag must separate these two. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <excludedGroups>jazzer,ipv6,${it.excludedGroups}</excludedGroups>
+                </configuration>
+              </execution>
+              <execution>
+                <id>fuzz-corpus</id>
+                <configuration>
+                  <groups>jazzer &amp; (${test.tags})</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec.plugin.version}</version>
+            <executions>
+              <execution>
+                <id>require-named-test</id>
+                <phase>test</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${unit.skip}</skip>
+                  <executable>${maven.multiModuleProjectDirectory}/.ci/require-tests</executable>
+                  <arguments>
+                    <argument>surefire</argument>
+                    <argument>-Dtest=${test}</argument>
+                    <argument>@${session.request.startTime.time}</argument>
+                    <argument>${project.basedir}/pom.xml</argument>
+                    <argument>modules: ${session.projects}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
-    <!-- The same applies to an integration test that -Dit.test names. -->
+    <!-- The same applies to -Dit.test. This profile follows the previous one, so that both options together run both lists. -->
     <profile>
       <id>named-integration-test</id>
       <activation>
@@ -988,19 +1041,38 @@
         <test.tags>any() | none()</test.tags>
         <test.omittedTiers/>
         <keycloak.skip>${skipTests}</keycloak.skip>
+        <skipITs>false</skipITs>
+        <unit.skip>${unit.skipWithNamedIT}</unit.skip>
       </properties>
-    </profile>
-    <!-- The poms of "core" and "cluster" have the counterparts of this profile. -->
-    <profile>
-      <id>only-one-module</id>
-      <activation>
-        <property>
-          <name>only</name>
-        </property>
-      </activation>
-      <properties>
-        <unit.skip>true</unit.skip>
-      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec.plugin.version}</version>
+            <executions>
+              <execution>
+                <id>require-named-integration-test</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${skipTests}</skip>
+                  <executable>${maven.multiModuleProjectDirectory}/.ci/require-tests</executable>
+                  <arguments>
+                    <argument>failsafe</argument>
+                    <argument>-Dit.test=${it.test}</argument>
+                    <argument>@${session.request.startTime.time}</argument>
+                    <argument>${project.basedir}/pom.xml</argument>
+                    <argument>modules: ${session.projects}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- Records the coverage of the tests within one process in target/jacoco.exec; deploy/coverage prints it. -->
     <profile>

@@ -122,19 +122,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>only-this-module</id>
-      <activation>
-        <property>
-          <name>only</name>
-          <value>cluster</value>
-        </property>
-      </activation>
-      <properties>
-        <unit.skip>false</unit.skip>
-      </properties>
-    </profile>
-  </profiles>
 </project>

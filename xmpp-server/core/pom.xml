@@ -115,19 +115,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>only-this-module</id>
-      <activation>
-        <property>
-          <name>only</name>
-          <value>core</value>
-        </property>
-      </activation>
-      <properties>
-        <unit.skip>false</unit.skip>
-      </properties>
-    </profile>
-  </profiles>
 </project>
