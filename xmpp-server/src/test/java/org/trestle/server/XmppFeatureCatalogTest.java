@@ -34,8 +34,7 @@ final class XmppFeatureCatalogTest {
                 table,
                 Files.exists(DOCUMENT) ? Files.readString(DOCUMENT) : "",
                 "docs/reference/xeps.md is out of date; regenerate it with: "
-                        + "mvn -pl xmpp-server -am test -Dtest=XmppFeatureCatalogTest -Dsurefire.failIfNoSpecifiedTests=false "
-                        + "-Dtrestle.golden=write");
+                        + ".ci/test XmppFeatureCatalogTest -Dtrestle.golden=write");
     }
 
     @Test

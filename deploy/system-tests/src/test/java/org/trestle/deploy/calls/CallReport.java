@@ -59,7 +59,7 @@ record CallReport(CallRecord record) {
                 %s
                 The median gap was %d ms, and the longest was %d ms. The guests had to log in again %d times, and neither saw the other leave.
 
-                To reproduce: `mvn -pl deploy verify -Dit.test=CallsIT -Dtrestle.kills=%d -Dtrestle.measured=target`
+                To reproduce: `.ci/test CallsIT -Dtrestle.kills=%d -Dtrestle.measured=target`
                 """.formatted(
                         LocalDate.now(ZoneOffset.UTC),
                         System.getProperty("java.version"),
