@@ -43,8 +43,13 @@ public final class ResultUnits {
 
     private ResultUnits() {}
 
-    /** Returns whether the results with this unit are whole numbers. */
+    /** Returns whether the samples with this unit are added up, because a median would hide a rare event. */
+    public static boolean isTotal(String unit) {
+        return unit.equals(LOST) || unit.equals(REPEATED);
+    }
+
+    /** Returns whether the median of the results with this unit is a whole number. */
     static boolean isCount(String unit) {
-        return List.of(LOST, REPEATED, REFUSED, MISSING_ALARM).contains(unit) || unit.startsWith("incidents ");
+        return List.of(REFUSED, MISSING_ALARM).contains(unit) || unit.startsWith("incidents ");
     }
 }

@@ -206,6 +206,12 @@ public final class Results {
             String reason = row.failures().get(server);
             return reason == null ? "" : "not measured: " + reason;
         }
+        if (ResultUnits.isTotal(row.unit())) {
+            List<String> runs = row.samples().getOrDefault(server, List.of()).stream()
+                    .map(sample -> (Math.round(sample.value()) + " " + sample.note()).strip())
+                    .toList();
+            return Math.round(row.statistics(server).getSum()) + " in total<br>by sample: " + String.join(", ", runs);
+        }
         List<Double> values = row.samples().getOrDefault(server, List.of()).stream()
                 .map(Workload.Sample::value)
                 .sorted()

@@ -1,7 +1,6 @@
 package org.trestle.deploy.manual;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -44,12 +43,11 @@ import org.trestle.turn.probe.RelayProbeResult;
 final class ReadmeClusterIT {
     private static final Path README = Path.of("..", "README.md");
     private static final Pattern LINE = Pattern.compile("(.+?)\\s+# on (.+)");
-    private static final String VERSION = "Version of [^:]+: (\\S+)";
     private static final Pattern NODE = Pattern.compile("node(\\d)");
     private static final Pattern ADDRESS = Pattern.compile("10\\.0\\.0\\.1(\\d)");
 
-    /** The lines of the status that do not depend on the time, the node IDs, the build or the memory. */
-    private static final Pattern STABLE_LINE = Pattern.compile("(State:|List of peers|Quorum:|Nodes:|\\d+\\.).*");
+    /** The README shows the beginning of the status, which does not depend on the time, the node IDs, the build or the memory. */
+    private static final String STATUS_EXCERPT = "(?s)\\A.*?\nQuorum:[^\n]*";
 
     private final TestResources closing = new TestResources();
     private Namespaces network;
@@ -94,20 +92,14 @@ final class ReadmeClusterIT {
                 transcript.append(output);
             }
         }
+        String status = find(STATUS_EXCERPT, output).group();
         if ("write".equals(System.getProperty("trestle.golden"))) {
-            recordStatus(output);
+            recordStatus(status);
         } else {
-            List<String> expected = step.expected().stream()
-                    .filter(STABLE_LINE.asMatchPredicate())
-                    .toList();
-            assertFalse(expected.isEmpty(), "the README shows the status");
             assertEquals(
-                    expected,
-                    output.lines().filter(STABLE_LINE.asMatchPredicate()).toList());
-            assertEquals(
-                    find(VERSION, output).group(1),
-                    find(VERSION, readme).group(1),
-                    "the README's status is of another version; record it with -Dtrestle.golden=write");
+                    step.expected(),
+                    status.lines().toList(),
+                    "the README's status is out of date; run this test with -Dtrestle.golden=write");
         }
 
         String domain = find("Domain\\s*: (\\S+)", transcript).group(1);
@@ -119,8 +111,8 @@ final class ReadmeClusterIT {
         relayPackets(alice);
     }
 
-    private void recordStatus(String output) throws IOException {
-        String status = output.stripTrailing();
+    private void recordStatus(String excerpt) throws IOException {
+        String status = excerpt;
         for (int node : SystemdMachines.ALL) {
             status = status.replace(network.address(node) + ":", "10.0.0.1" + node + ":");
         }

@@ -1,8 +1,6 @@
 package org.trestle.deploy.bench.published;
 
-import java.util.List;
 import java.util.Locale;
-import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
@@ -18,30 +16,22 @@ enum PublishedWorkload {
             "--only storm,warm-storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --warm-up 40 --samples 5",
             "A node is killed, which in the first row has all sessions. Trestle's clients resume on the other nodes, and the time includes the"
                     + " detection of the crash. The ejabberd cluster would lose its sessions, so its time is that of as many new"
-                    + " logins. Archives are {archives}.",
-            new Headline(ResultUnits.STORM, "{title} after a crash, on nodes that have just started", "s"),
-            new Headline(ResultUnits.WARM_STORM, "{title}: reconnect storm after a crash", "s")),
+                    + " logins. Archives are {archives}."),
     CHAT(
             "Chat",
             "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6 --samples 5",
             "{chat-clients} clients use TLS and resumption, and archives are {archives}. Each figure covers {seconds} s,"
-                    + " after Trestle has warmed up for {warm-up} s.",
-            new Headline(ResultUnits.SATURATED, "Chat at saturation: CPU per message", "µs"),
-            new Headline(ResultUnits.MEMORY, "Chat: memory under load", "MiB")),
+                    + " after Trestle has warmed up for {warm-up} s."),
     MEETINGS(
             "Meetings",
             "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6 --samples 5",
             "{meetings} rooms of five use WebSocket, TLS and resumption, and archives are {archives}. Each figure covers"
-                    + " {seconds} s, after Trestle has warmed up for {warm-up} s.",
-            new Headline(ResultUnits.SATURATED, "Meetings at saturation: CPU per stanza", "µs"),
-            new Headline(ResultUnits.LIGHT_CPU, "Meetings at 300 stanzas/s: CPU per stanza", "µs"),
-            new Headline(ResultUnits.LIGHT_DELAY, "Meetings at 300 stanzas/s: delay, 99th percentile", "ms")),
+                    + " {seconds} s, after Trestle has warmed up for {warm-up} s."),
     BRIDGE(
             "Call bridge",
             "--only bridge --no-archives --bridge-clients 500 --accounts 500 --warm-up 40 --seconds 3 --samples 5",
             "A component on the first node exchanges stanzas with {bridge-clients} clients on the other nodes, which use TLS and"
-                    + " resumption. Each figure covers {seconds} s, after Trestle has warmed up for {warm-up} s.",
-            new Headline(ResultUnits.BRIDGE_REQUEST, "Call bridge: CPU per IQ round trip", "µs")),
+                    + " resumption. Each figure covers {seconds} s, after Trestle has warmed up for {warm-up} s."),
     OFFICE(
             "Office",
             "--only office --accounts 250 --department 250 --warm-up 30 --samples 5",
@@ -61,16 +51,7 @@ enum PublishedWorkload {
     RELAY(
             "Relay",
             "--seconds 4 --samples 5",
-            "One TURN relay on one core forwards UDP packets of 160 bytes for {seconds} s after a warm-up.",
-            new Headline(ResultUnits.RELAY, "Relay: CPU per packet", "µs"));
-
-    /**
-     * A row of the README's table.
-     *
-     * @param unit identifies the row in the results; of several rows with this unit, the first is shown
-     * @param label may contain {@code {title}}, the title of that row
-     */
-    record Headline(String unit, String label, String symbol) {}
+            "One TURN relay on one core forwards UDP packets of 160 bytes for {seconds} s after a warm-up.");
 
     final String title;
 
@@ -80,14 +61,10 @@ enum PublishedWorkload {
     /** A description in which a placeholder such as {@code {seconds}} stands for a fact in the results. */
     final String conditions;
 
-    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
-    final List<Headline> headlines;
-
-    PublishedWorkload(String title, String options, String conditions, Headline... headlines) {
+    PublishedWorkload(String title, String options, String conditions) {
         this.title = title;
         this.options = options;
         this.conditions = conditions;
-        this.headlines = List.of(headlines);
     }
 
     /** Returns the name for {@code --only}, which is also the base name of the result file. */

@@ -1,4 +1,4 @@
-/** Measures the published figures, and generates the result page and the table in the README. */
+/** Measures the published figures, and generates the result page and the figures in the README. */
 @NullMarked
 package org.trestle.deploy.bench.published;
 

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.bench.BenchmarkRunner;
@@ -36,11 +35,9 @@ final class PublishedPagesTest {
     }
 
     @Test
-    void theReadmeHasAtMostNineComparisons() {
-        assertTrue(Stream.of(PublishedWorkload.values())
-                        .mapToInt(workload -> workload.headlines.size())
-                        .sum()
-                <= 9);
+    void theReadmeHasOneTable() throws IOException {
+        String readme = new PublishedPages(CHECKOUT).readme();
+        assertEquals(1, readme.lines().filter(line -> line.startsWith("|---")).count(), readme);
     }
 
     @Test
@@ -100,52 +97,57 @@ final class PublishedPagesTest {
     }
 
     @Test
-    void theReadmeShowsABetterPeerAndAFailedOneButNotTheEarlierRelease(@TempDir Path checkout) throws IOException {
-        PublishedBench.copyPages(CHECKOUT, checkout);
-        Files.writeString(checkout.resolve(PublishedPages.RESULTS).resolve("chat.tsv"), """
+    void theReadmeComparesWithThePeersButNotWithTheEarlierRelease(@TempDir Path checkout) throws IOException {
+        PublishedPages pages = pagesWithOnly(checkout, """
                 fact|baseline|Trestle 0.3.0
                 server|Trestle 0.3.0
                 server|Trestle, three nodes|0.4.0
                 server|Prosody
                 server|ejabberd
+                server|ejabberd, three nodes
                 workload|Chat|saturated, CPU µs/message
-                sample|Trestle 0.3.0|100|9,000 messages/s
-                sample|Trestle, three nodes|210|4,000 messages/s; server 1 core
-                sample|ejabberd|150|5,000 messages/s; server 1 core
+                sample|Trestle 0.3.0|100
+                sample|Trestle, three nodes|210
+                sample|ejabberd|420
+                sample|ejabberd, three nodes|2520
                 failed|Prosody|a timeout
-                """.replace('|', '\t'));
+                workload|Chat|resident memory in MiB
+                sample|Trestle, three nodes|600
+                sample|Prosody|40
+                sample|ejabberd|200
+                sample|ejabberd, three nodes|400
+                """);
 
-        PublishedPages pages = new PublishedPages(checkout);
-
-        String row = "| Chat at saturation: CPU per message | 210 µs | – | not measured | 150 µs | – |\n";
-        String heading = "| Measurement | Trestle cluster | ejabberd cluster | Prosody | ejabberd | coturn |\n";
-        assertTrue(pages.readme().contains(heading), pages.readme());
-        assertTrue(pages.readme().contains(row), pages.readme());
+        assertTrue(pages.readme().contains("""
+                **win** on CPU time at saturation (2.0–12× against ejabberd).
+                At worst, they **lose** on memory (3.0× against ejabberd, 15× against Prosody).
+                """), pages.readme());
         assertTrue(pages.page().contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), pages.page());
     }
 
     @Test
-    void onlyADisjointRangeIsBoldAndAMissedRateIsStated(@TempDir Path checkout) throws IOException {
-        String readme = readmeWith(checkout, PublishedWorkload.MEETINGS, """
+    void oneWorseRowOrAFailedRunMakesASubjectALoss(@TempDir Path checkout) throws IOException {
+        String readme = pagesWithOnly(checkout, """
                 server|Trestle, three nodes
                 server|Prosody
-                workload|Meetings|300 messages/s, CPU µs/message
-                sample|Trestle, three nodes|100|295 messages/s
-                sample|Trestle, three nodes|111|295 messages/s
-                sample|Prosody|112|82 messages/s
-                sample|Prosody|222|82 messages/s
-                workload|Meetings|300 messages/s, p99 delay in ms
-                sample|Trestle, three nodes|100|median 9 ms
-                sample|Trestle, three nodes|333|median 9 ms
-                sample|Prosody|332|median 5 ms
-                sample|Prosody|444|median 5 ms
-                """);
-        for (String cell : List.of(
-                "| **111 µs** | – | 222 µs † |",
-                "| 333 ms | – | 444 ms † |",
-                "- † The server did not reach this rate.")) {
-            assertTrue(readme.contains(cell), () -> cell + " is not in\n" + readme);
-        }
+                server|ejabberd
+                workload|Chat|saturated, CPU µs/message
+                sample|Trestle, three nodes|100
+                sample|Prosody|900
+                sample|ejabberd|900
+                workload|Call bridge|CPU µs/IQ round trip
+                sample|Trestle, three nodes|120
+                sample|ejabberd|100
+                workload|Chat|resident memory in MiB
+                sample|Trestle, three nodes|1
+                failed|Trestle, three nodes|a timeout
+                sample|Prosody|40
+                """).readme();
+
+        assertTrue(readme.contains("""
+                **win** on no measured subject.
+                At worst, they **lose** on CPU time at saturation (1.2× against ejabberd), and memory (a run failed).
+                """), readme);
     }
 
     @Test
@@ -165,25 +167,37 @@ final class PublishedPagesTest {
                 sample|Trestle|1
                 failed|Trestle|disconnected
                 """);
-        assertTrue(readme.contains("| Crash | 2.0 s (1.0 to 4.0) | 3.0 s | 7 |"), readme);
+        assertTrue(readme.contains("| Crash | 2.0 s | 3.0 s | 7 |"), readme);
         assertTrue(readme.contains("| Drain | failed |"), readme);
     }
 
     @Test
-    void theResultPageHasWholeCountsAndNoBoldMedians(@TempDir Path checkout) throws IOException {
+    void theResultPageHasTheTotalOfTheLosses(@TempDir Path checkout) throws IOException {
         String page = pagesWith(checkout, PublishedWorkload.PAUSES, """
                 server|Trestle
                 workload|Crash|a bridge's pause in seconds
                 sample|Trestle|1
                 workload|Crash|messages lost
-                sample|Trestle|0
-                sample|Trestle|7
+                sample|Trestle|0|of 10
+                sample|Trestle|7|of 12
+                sample|Trestle|1|of 11
                 """).page();
-        assertTrue(page.contains("pause in seconds | 1.00 |\n| Crash, messages lost | 7 (0 to 7) |"), page);
+        assertTrue(
+                page.contains(
+                        "pause in seconds | 1.00 |\n| Crash, messages lost | 8 in total<br>by sample: 0 of 10, 7 of 12, 1 of 11 |"),
+                page);
     }
 
     private static String readmeWith(Path checkout, PublishedWorkload workload, String results) throws IOException {
         return pagesWith(checkout, workload, results).readme();
+    }
+
+    private static PublishedPages pagesWithOnly(Path checkout, String results) throws IOException {
+        Files.copy(CHECKOUT.resolve(PublishedPages.README), checkout.resolve(PublishedPages.README));
+        Files.createDirectories(checkout.resolve(PublishedPages.RESULTS));
+        Files.writeString(
+                checkout.resolve(PublishedPages.resultFile(PublishedWorkload.CHAT)), results.replace('|', '\t'));
+        return new PublishedPages(checkout);
     }
 
     private static PublishedPages pagesWith(Path checkout, PublishedWorkload workload, String results)
