@@ -49,8 +49,8 @@ final class ReleasedSurfaceTest {
     /** Returns the items of one kind from all releases. */
     private static Set<String> released(String kind) throws IOException {
         Set<String> items = new TreeSet<>();
-        for (String release :
-                List.of("b93d099", "f69d8dc0", "69846306", "6b32529a", "a3c45704", "ccea2428", "ecafed2a")) {
+        for (String release : List.of(
+                "b93d099", "f69d8dc0", "69846306", "6b32529a", "a3c45704", "ccea2428", "ecafed2a", "1cc43c48")) {
             try (InputStream file = Objects.requireNonNull(
                     ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-" + release + ".txt"))) {
                 List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)

@@ -8,6 +8,7 @@ import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.stream.Stream;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.Shell;
@@ -24,9 +25,10 @@ public enum ReleasedBuild {
     V1_0_0("6b32529a"),
     V1_1_0("a3c45704"),
     V1_2_0("ccea2428"),
-    V1_3_0("ecafed2a");
+    V1_3_0("ecafed2a"),
+    V1_4_0("1cc43c48");
 
-    public static final ReleasedBuild LAST = V1_3_0;
+    public static final ReleasedBuild LAST = V1_4_0;
 
     private final String commit;
 
@@ -66,11 +68,11 @@ public enum ReleasedBuild {
         return debian(built());
     }
 
-    /** Returns the Debian package in a build's target directory. */
+    /** Returns the newest Debian package in a build's target directory, which may also have those of earlier versions. */
     public static Path debian(Path target) throws IOException {
         try (Stream<Path> files = Files.list(target)) {
             return files.filter(file -> file.toString().endsWith("_all.deb"))
-                    .findFirst()
+                    .max(Comparator.comparingLong(file -> file.toFile().lastModified()))
                     .orElseThrow(() -> new AssertionError("mvn package has left no package in " + target));
         }
     }

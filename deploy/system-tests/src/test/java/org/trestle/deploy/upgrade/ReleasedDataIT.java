@@ -56,7 +56,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 to 9 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 10 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -340,7 +340,6 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelNine() throws Exception {
         open("data-ecafed2a.tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
@@ -363,11 +362,42 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelNineIsRestored() throws Exception {
         NodeProcess node = restore("data-ecafed2a.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
         hasTheSettingsOfLevelNine(node);
+        prunesWhatTheReleasedRecordManages();
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelTen() throws Exception {
+        open("data-1cc43c48.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelTen(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "d5732a447e1f", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "1cc43c48");
+        for (String file : List.of("settings-1.2.conf", "export-1.2.conf", "settings-1.4.conf")) {
+            assertContains(settings("diff", file, "--json"), "\"differs\":false");
+        }
+        // Only cb3 was drained.
+        assertOutputContains(nodes.get(1), "xmpp callbridge undrain cb1 --json", "\"changed\":false");
+        assertOutputContains(nodes.get(1), "xmpp callbridge undrain cb3 --json", "\"changed\":true");
+        prunesWhatTheReleasedRecordManages();
+        theReleasedConnectorConfigurationWorks();
+    }
+
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelTenIsRestored() throws Exception {
+        NodeProcess node = restore("data-1cc43c48.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelTen(node);
         prunesWhatTheReleasedRecordManages();
     }
 
@@ -418,6 +448,24 @@ final class ReleasedDataIT {
         hasTheGroupsAndPolicies(node, "Bf0-hR9f1vDY5wwSSbbmSg", "fs3VXOcOwjkuZsioAb1");
         hasTheGuestAndCallSettings(node, "aLkTHm-cKJlCOrBpioVozw");
         hasTheEntriesOfTheSettingsFile(node);
+        hasTheEntriesOfTheManagedFile(node);
+    }
+
+    private void hasTheSettingsOfLevelTen(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "NwwiOi1bSKiyaQJu6D5Ukg", "zu1kyCpBwFhVeA7gAb1");
+        hasTheGuestAndCallSettings(node, "JGvFc3YZPBy30y-77eZEDQ");
+        hasTheEntriesOfTheSettingsFile(node);
+        hasTheEntriesOfTheManagedFile(node);
+        assertOutputContains(node, "xmpp component list", "irc.test", "90-FF", "rooms.sms.trestle.test", "3A-81");
+        assertOutputContains(
+                node,
+                "xmpp callbridge list --show-secrets",
+                Files.readString(directory.resolve("cb7.secret")).strip());
+        String export = node.list("settings", "export");
+        assertTrue(export.matches("(?s).*\\bcb7 \\{[^}]*}[^}]*handover = true[^}]*pool = true.*"), export);
+    }
+
+    private void hasTheEntriesOfTheManagedFile(NodeProcess node) throws IOException {
         assertOutputContains(node, "space show 4005", "Stand-up");
         assertOutputContains(
                 node,

@@ -210,8 +210,8 @@ final class UpgradeIT {
     }
 
     @Test
-    void theLastReleaseNeitherJoinsNorReturnsToAnUpgradedCluster() throws Exception {
-        Path earlier = ReleasedBuild.LAST.distribution();
+    void aReleaseOfALowerLevelNeitherJoinsNorReturnsToAnUpgradedCluster() throws Exception {
+        Path earlier = ReleasedBuild.V1_3_0.distribution();
         form(NodeProcess.DISTRIBUTION);
         NodeProcess member = cluster.node(3);
         member.stop();
@@ -240,7 +240,9 @@ final class UpgradeIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_3_0")
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"V1_3_0", "V1_4_0"})
     void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes(ReleasedBuild release)
             throws Exception {
         if (release == ReleasedBuild.V0_1_0) {
@@ -270,7 +272,7 @@ final class UpgradeIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0"})
+    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0", "V1_3_0"})
     void theEdgeAndBridgeOfAnOlderReleaseWorkWithUpgradedNodes(ReleasedBuild release) throws Exception {
         Path earlier = release.distribution();
         form(earlier);
