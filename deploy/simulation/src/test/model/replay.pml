@@ -16,7 +16,7 @@
  * records afterwards; that a standby derives the stanzas of the log; and that a client gets only what its replica has.
  * Omitted: continuing without a standby, and changing it; sessions that end, for which see owed.pml; several senders or recipients, and so
  * bare addresses and carbons; a replay that is routed differently; stanzas that use both paths; offline storage; presence; requests to the
- * server; components; federation; full queues; event loops; wrapping numbers; and the change of the feature level, for which see upgrade.pml.
+ * server; components; federation; full queues; event loops; and wrapping numbers.
  */
 #ifndef N
 #define N 2
@@ -44,9 +44,6 @@
 #endif
 #ifndef EARLY_RESUMED     /* <resumed/> does not wait until the replay has settled */
 #define EARLY_RESUMED 0
-#endif
-#ifndef FINGERPRINTS      /* no replay: a resent stanza gets its earlier number */
-#define FINGERPRINTS 0
 #endif
 #ifndef NO_FENCE          /* the log accepts a former owner's commit */
 #define NO_FENCE 0
@@ -131,10 +128,10 @@ inline acknowledge(count) {
 }
 
 inline restore(from, count, settledCount, refusedSet) {
-    next.size = (FINGERPRINTS -> settledCount : count);
+    next.size = count;
     next.settled = settledCount; next.started = settledCount; next.refused = refusedSet & (BIT(next.size) - 1);
     /* The log may have the one message that skipped the journal. It is not replayed, so only the checks use its ID. */
-    if :: !FINGERPRINTS && !NO_LOG_COUNT && next.size < N && row == NUMBER(from, next.size) -> next.size++ :: else fi;
+    if :: !NO_LOG_COUNT && next.size < N && row == NUMBER(from, next.size) -> next.size++ :: else fi;
     for (k : 0 .. N - 1) {
         if :: k < next.size -> next.id[k] = owners[from].id[k]; next.number[k] = owners[from].number[k] :: else fi
     }
@@ -178,7 +175,7 @@ end:
     /* Accept a stanza, also late from a connection that the client has left. */
     :: d_step { e == current && e == connection && unsent != 0 ->
            p = LOWEST(unsent); unsent = unsent & ~BIT(p); wire[written] = p; written++;
-           me.id[me.size] = p; me.number[me.size] = (FINGERPRINTS -> p + 1 : NUMBER(e, me.size)); me.size++; p = 0 }
+           me.id[me.size] = p; me.number[me.size] = NUMBER(e, me.size); me.size++; p = 0 }
     /* Replicate. An error reaches the client only now. */
     :: d_step { me.isRunning && !me.isSealed &&
                (!me.hasReplica || me.replicaSize != me.size || me.replicaRefused != me.refused) ->
@@ -207,7 +204,7 @@ end:
     :: COMMIT(3)
 #endif
     /* Refuse the oldest commit, which has failed for good. Its successors cannot apply, and start again. */
-    :: d_step { e == current && me.committing != 0 && !hasRefused && !FINGERPRINTS ->
+    :: d_step { e == current && me.committing != 0 && !hasRefused ->
            hasRefused = true; p = LOWEST(me.committing); me.refused = me.refused | BIT(p); me.last = me.previous[p];
            me.started = p + 1; me.committing = 0; for (k : 0 .. N - 1) { me.previous[k] = 0 }; k = 0; p = 0 }
     :: ARRIVE(0)
@@ -283,7 +280,7 @@ init {
            if
            :: unsent != 0 || acknowledged != written || connection != current -> assert(!STUCK)
            :: (queue | errors | givenUp) != BIT(N) - 1 -> assert(!LOST)
-           :: (queue & errors) != 0 || (!FINGERPRINTS && (queue & givenUp) != 0) -> assert(!UNWANTED)
+           :: (queue & errors) != 0 || (queue & givenUp) != 0 -> assert(!UNWANTED)
            :: else
            fi; break
     od

@@ -52,9 +52,6 @@ public interface Cluster {
      */
     int LEVEL_ORDERED_HANDOVER = 10;
 
-    /** The first feature level at which the log fences a session's commits, and a session's next node replays its stanzas. */
-    int LEVEL_REPLAYED_JOURNAL = 10;
-
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_ORDERED_HANDOVER;
 

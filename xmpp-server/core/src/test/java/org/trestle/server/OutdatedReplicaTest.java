@@ -3,7 +3,6 @@ package org.trestle.server;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,14 +33,11 @@ final class OutdatedReplicaTest extends ReplicatedClusterFixture {
 
     @Test
     void aMoveReportsOnlyTheCountThatTheStandbyHasAcknowledged() throws Exception {
-        disableReplay();
-        String id = enabled(alice);
+        String id = enabledAsConnector(alice);
         cluster.settle();
         TestCluster.Node previous = cluster.node(0);
-        AtomicInteger replicationFrames = new AtomicInteger();
         previous.dropsFrames = frame -> {
-            // The first frame has the message's journal entry, and the second has the count.
-            boolean hasCount = FrameType.isReplication(frame) && replicationFrames.incrementAndGet() > 1;
+            boolean hasCount = FrameType.isReplication(frame);
             previous.barriersBlocked |= hasCount;
             return hasCount;
         };

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -47,13 +47,10 @@ public abstract class ReplicatedClusterFixture {
         return id;
     }
 
-    public void setLevel(int level) {
-        cluster.nodes.forEach(node -> node.maxLevel = level);
-    }
-
-    /** As during an upgrade from 1.3.0, sessions that enable resumption from now on resend what they have in flight. */
-    public void disableReplay() {
-        setLevel(Cluster.LEVEL_FENCED_DELIVERY);
+    /** Enables resumption as a connector does. Its session has no journal, and it resends what it has in flight. */
+    public static String enabledAsConnector(Peer peer) throws Exception {
+        peer.leaseRequest = new LeaseRequest("host", "link", false);
+        return enabled(peer);
     }
 
     public void loseNode(int node) throws Exception {

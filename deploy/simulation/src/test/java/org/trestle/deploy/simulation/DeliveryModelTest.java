@@ -46,16 +46,12 @@ final class DeliveryModelTest {
         "replay.pml, NO_LOG_WAIT, REORDERED",
         "replay.pml, NO_RECEIPT_WAIT, REORDERED",
         "replay.pml, NO_SNAPSHOT_WAIT SMOVES=2 RMOVES=0, UNSAFE_ACK",
-        "replay.pml, FINGERPRINTS, REORDERED",
         "owed.pml, EARLY_COUNT=0, holds",
         "owed.pml, WAIT_FOR_COMPONENT, STUCK",
         "owed.pml, EARLY_COUNT, LOST",
         "owed.pml, DISCARD_AT_END, LOST",
         "owed.pml, EARLY_DELETE, LOST",
-        "owed.pml, NO_REROUTE, LOST",
-        "upgrade.pml, SWITCH_UNSETTLED=0, holds",
-        "upgrade.pml, SWITCH_UNSETTLED, REPEATED",
-        "upgrade.pml, SWITCH_BEFORE_RESENDS, REPEATED"
+        "owed.pml, NO_REROUTE, LOST"
     })
     void spinFindsTheExpectedResult(String model, String switches, String expected) throws Exception {
         Files.copy(MODELS.resolve(model), directory.resolve(model));

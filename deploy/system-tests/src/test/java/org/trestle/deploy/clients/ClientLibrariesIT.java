@@ -150,11 +150,7 @@ final class ClientLibrariesIT {
                     arrived.size() - arrived.stream().distinct().count());
             assertEquals(1, sender.logins(), sender::toString);
             assertEquals(arrived, sender.numbers("received"), sender::toString);
-            // The last release recognizes resent stanzas only in their order, so its drain repeats those of aioxmpp.
-            List<Integer> counted = sender.library.keepsOrder()
-                    ? arrived
-                    : arrived.stream().distinct().toList();
-            assertComplete(sender, "sent", () -> counted);
+            assertComplete(sender, "sent", () -> arrived);
         }
     }
 

@@ -33,9 +33,6 @@ public interface NodeReplicationStatus {
      */
     boolean supportsFailover();
 
-    /** Returns whether all members fence the commits of sessions, and replay their journals. Thread-safe. */
-    boolean supportsReplay();
-
     /**
      * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
      * has sent so far, so that a crash of this node can no longer lose it. For a resumable endpoint, that includes its

@@ -42,7 +42,7 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /** A snapshot that is followed by a journal of fingerprints. */
+    /** A snapshot that is followed by a journal of fingerprints. Only release 1.4.0 sends it. */
     static final int JOURNALED_SNAPSHOT = 22;
 
     /** A snapshot that is followed by a journal of stanzas. */

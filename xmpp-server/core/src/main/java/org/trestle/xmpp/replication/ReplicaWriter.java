@@ -20,7 +20,6 @@ import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
-import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -118,11 +117,11 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     /** A connector needs no journal, because it resends every stanza at its position. */
     private boolean startJournal() {
-        return !(stream.inbound().journal() instanceof ReplayJournal)
+        return stream.inbound().journal() == null
                 && replicator.supportsFailover()
                 && !(session.stream() instanceof DisconnectedPlaceholderStream)
                 && session.stream().leaseRequest() == null
-                && stream.inbound().startJournal(replicator.supportsReplay());
+                && stream.inbound().startJournal();
     }
 
     @Override
@@ -133,7 +132,7 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
-    public void replicateAdded(SessionJournal journal) {
+    public void replicateAdded(ReplayJournal journal) {
         if (isWriting()) {
             SessionReplica.writeReceived(replicator.nextLateRecord(session), journal);
         }
@@ -154,20 +153,15 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public boolean isJournalCurrent() {
         return isWriting()
-                && stream.inbound().journal() instanceof ReplayJournal
+                && stream.inbound().journal() != null
                 && stream.inbound().isSettled()
-                && !awaitsSnapshot()
+                && unconfirmedSnapshot() == null
                 && !replicator.isAheadOfStandby(session);
     }
 
     /** Called when a snapshot has been written. */
     void onSnapshot() {
         snapshot = isWriting() ? replicator.awaitReplicated(session).toCompletableFuture() : null;
-    }
-
-    @Override
-    public boolean awaitsSnapshot() {
-        return unconfirmedSnapshot() != null;
     }
 
     /** Completes when the standby has the latest snapshot. Returns null if there is nothing to wait for. Thread-safe. */
@@ -201,8 +195,8 @@ final class ReplicaWriter implements StreamManagementReplication {
         switchOff();
         reroute.run();
         if (hasReplica) {
-            replicator.deleteReplicaWhenSafe(
-                    session, stream.inbound().journal() instanceof ReplayJournal journal && journal.hasOwed());
+            ReplayJournal journal = stream.inbound().journal();
+            replicator.deleteReplicaWhenSafe(session, journal != null && journal.hasOwed());
         }
     }
 
@@ -320,7 +314,7 @@ final class ReplicaWriter implements StreamManagementReplication {
 
     @Override
     public long footprint() {
-        SessionJournal journal = stream.inbound().journal();
+        ReplayJournal journal = stream.inbound().journal();
         return (duplicateFilter == null ? 0 : duplicateFilter.footprint())
                 + (journal == null ? 0 : journal.footprint());
     }

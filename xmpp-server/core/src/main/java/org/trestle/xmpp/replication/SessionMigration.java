@@ -315,7 +315,8 @@ final class SessionMigration implements RemoteResumption {
 
     /** The log rejects the previous node's commits since the move, so its last message there is final. */
     private boolean isJournalComplete(ClientSession session, SessionReplica replica) {
-        return !(replica.journal() instanceof ReplayJournal journal)
+        ReplayJournal journal = replica.journal();
+        return journal == null
                 || journal.reconcileWithLog(
                         replica.handled(),
                         ArchiveDeduplicationTable.lastNumberOf(cluster.tables(), session.address(), session.id()));

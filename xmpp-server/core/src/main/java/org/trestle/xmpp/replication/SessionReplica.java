@@ -25,10 +25,9 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
-import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
+import org.trestle.xmpp.endpoint.duplicate.FingerprintJournalCodec;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
-import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -61,7 +60,7 @@ final class SessionReplica {
     private static final int DEFERRED = 20;
     private static final int DEFERRED_SENT = 21;
 
-    /** The record of an entry of the {@link InboundJournal}. */
+    /** The record of an entry of a journal of fingerprints. Only release 1.4.0 sends it. */
     private static final int RECEIVED = 23;
 
     // The records of an entry of the ReplayJournal, and of its becoming owed.
@@ -115,7 +114,7 @@ final class SessionReplica {
 
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
-    private @Nullable SessionJournal journal;
+    private @Nullable ReplayJournal journal;
     private @Nullable Row accountRow;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
 
@@ -216,8 +215,8 @@ final class SessionReplica {
         writeStanza(out, origin, UnacknowledgedQueue.SentStanza.fromLog(presence, true));
     }
 
-    static void writeReceived(ByteBuf out, SessionJournal journal) {
-        journal.writeAdded(out.writeByte(journal instanceof ReplayJournal ? ACCEPTED : RECEIVED));
+    static void writeReceived(ByteBuf out, ReplayJournal journal) {
+        journal.writeAdded(out.writeByte(ACCEPTED));
     }
 
     static void writeOwed(ByteBuf out, ReplayJournal journal, int number) {
@@ -278,7 +277,7 @@ final class SessionReplica {
                     journal.acknowledge(handled);
                 }
             }
-            case RECEIVED -> (journal instanceof InboundJournal known ? known : new InboundJournal(0)).applyAdded(in);
+            case RECEIVED -> FingerprintJournalCodec.applyAdded(in, journal, handled);
             case ACCEPTED -> replayJournal().applyAdded(in);
             case OWED -> replayJournal().applyOwed(in);
             case REMOVED -> remove(BitSet.valueOf(bytes(in)));
@@ -290,7 +289,7 @@ final class SessionReplica {
 
     /** Returns a throwaway journal if the snapshot that introduces the real one is missing. */
     private ReplayJournal replayJournal() {
-        return journal instanceof ReplayJournal known ? known : new ReplayJournal(0);
+        return journal != null ? journal : new ReplayJournal(0);
     }
 
     private void replaceState(byte[] encoded) {
@@ -493,9 +492,7 @@ final class SessionReplica {
     // The following methods encode and decode a full snapshot of the replica.
 
     void writeSnapshot(ByteBuf out) {
-        int withJournal =
-                journal instanceof ReplayJournal ? ReplicaStore.REPLAY_SNAPSHOT : ReplicaStore.JOURNALED_SNAPSHOT;
-        write(out.writeByte(journal == null ? ReplicaStore.SNAPSHOT : withJournal));
+        write(out.writeByte(journal == null ? ReplicaStore.SNAPSHOT : ReplicaStore.REPLAY_SNAPSHOT));
         if (journal != null) {
             journal.write(out);
         }
@@ -505,7 +502,7 @@ final class SessionReplica {
         int kind = in.readByte();
         SessionReplica replica = read(in);
         replica.journal = switch (kind) {
-            case ReplicaStore.JOURNALED_SNAPSHOT -> InboundJournal.read(in);
+            case ReplicaStore.JOURNALED_SNAPSHOT -> FingerprintJournalCodec.read(in, replica.handled);
             case ReplicaStore.REPLAY_SNAPSHOT -> ReplayJournal.read(in);
             default -> null;
         };
@@ -555,10 +552,8 @@ final class SessionReplica {
     void writeForTransfer(ByteBuf out) {
         write(out);
         out.writeInt(committed);
-        if (journal instanceof ReplayJournal) {
-            new InboundJournal(0).write(out);
-        }
         if (journal != null) {
+            FingerprintJournalCodec.writeEmpty(out);
             journal.write(out);
         }
     }
@@ -567,7 +562,7 @@ final class SessionReplica {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         SessionReplica replica = read(in);
         replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
-        replica.journal = in.isReadable() ? InboundJournal.read(in) : null;
+        replica.journal = in.isReadable() ? FingerprintJournalCodec.read(in, replica.handled) : null;
         replica.journal = in.isReadable() ? ReplayJournal.read(in) : replica.journal;
         return replica;
     }
@@ -647,7 +642,7 @@ final class SessionReplica {
     }
 
     boolean hasOwed() {
-        return journal instanceof ReplayJournal stanzas && stanzas.hasOwed();
+        return journal != null && journal.hasOwed();
     }
 
     /** Records the present row of the session's account, by which {@link #routeOwed} recognizes a later deletion. */
@@ -703,11 +698,11 @@ final class SessionReplica {
     }
 
     @Nullable
-    SessionJournal journal() {
+    ReplayJournal journal() {
         return journal;
     }
 
-    void journal(@Nullable SessionJournal ofSession) {
+    void journal(@Nullable ReplayJournal ofSession) {
         journal = ofSession;
     }
 

@@ -456,11 +456,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return failoverPossible || hasPeers;
     }
 
-    @Override
-    public boolean supportsReplay() {
-        return cluster.level() >= Cluster.LEVEL_REPLAYED_JOURNAL;
-    }
-
     /**
      * Returns the buffer for the session's next replication record. Call it only while there is a standby, on the
      * session's event loop.

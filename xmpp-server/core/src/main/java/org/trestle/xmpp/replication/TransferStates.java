@@ -10,7 +10,6 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.sm.ResumableStream;
@@ -94,7 +93,7 @@ final class TransferStates {
             return;
         }
         SessionReplica replica = SessionReplicaConverter.capture(session, router);
-        if (!(replica.journal() instanceof ReplayJournal)) {
+        if (replica.journal() == null) {
             // The client resends the rest. If both nodes fail, it resumes from this node's replica, whose count must
             // not be lower.
             replica.handled(ResumableStream.of(session).inbound().safe());

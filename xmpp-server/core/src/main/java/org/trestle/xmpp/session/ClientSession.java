@@ -414,7 +414,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     protected CompletionStage<Tables.Outcome> submitFenced(Tables tables, Change change) {
-        return isResumable() && context().replication().supportsReplay()
+        return isResumable()
                 ? tables.commitForSession(context().self().get(), jid.bareJid().toString(), id(), change)
                 : super.submitFenced(tables, change);
     }
@@ -440,11 +440,6 @@ public final class ClientSession extends Endpoint implements UserSession {
         @Override
         public CompletionStage<Tables.Outcome> submit(Tables tables, Change change) {
             return commitNow(tables, change);
-        }
-
-        @Override
-        public boolean mayPipeline() {
-            return context().replication().supportsReplay();
         }
 
         @Override

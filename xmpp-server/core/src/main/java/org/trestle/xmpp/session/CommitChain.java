@@ -36,9 +36,6 @@ final class CommitChain {
         /** Submits a change. A failure means that the change will not take effect later. */
         CompletionStage<Tables.Outcome> submit(Tables tables, Change change);
 
-        /** Returns whether all members can check that a message is in the log. Otherwise only one is in flight. */
-        boolean mayPipeline();
-
         /** Returns whether this node may still commit for the session. */
         boolean mayRetry();
 
@@ -99,7 +96,7 @@ final class CommitChain {
     /** Commits a change behind the earlier ones. The result completes on the session's event loop. */
     CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
         Link link = new Link(tables, change, timers.nanos());
-        if (failed.isEmpty() && waiting.isEmpty() && maySubmit()) {
+        if (failed.isEmpty() && waiting.isEmpty() && pauses == 0) {
             submit(link);
         } else {
             waiting.add(link);
@@ -116,10 +113,6 @@ final class CommitChain {
     private void endPause() {
         pauses--;
         advance();
-    }
-
-    private boolean maySubmit() {
-        return pauses == 0 && (lastMessage == null || host.mayPipeline());
     }
 
     private void submit(Link link) {
@@ -152,7 +145,7 @@ final class CommitChain {
         while (inFlight.isEmpty() && !failed.isEmpty()) {
             waiting.addFirst(failed.removeLast());
         }
-        while (failed.isEmpty() && !waiting.isEmpty() && maySubmit()) {
+        while (failed.isEmpty() && !waiting.isEmpty() && pauses == 0) {
             Link next = waiting.remove();
             try {
                 submit(next);

@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.PendingCommits;
-import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
-import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.session.HandledStanzaCounter;
 
 /**
@@ -117,9 +115,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private boolean migrated;
 
     /** Null while a stanza's position in the stream is its sequence number. */
-    private @Nullable SessionJournal journal;
+    private @Nullable ReplayJournal journal;
 
-    /** The number of the first copy of the stanza that is being received, or 0 if the journal has none. */
+    /** The number of the stanza that is being replayed, or 0 if there is none. */
     private int originalNumber;
 
     /** Whether a session that has moved without a journal has yet to request an acknowledgement, which follows its resends. */
@@ -151,42 +149,30 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return isResending || originalNumber != 0;
     }
 
-    public @Nullable SessionJournal journal() {
+    public @Nullable ReplayJournal journal() {
         return journal;
     }
 
-    /**
-     * Starts a journal, or replaces one of fingerprints, unless the client may resend stanzas that it would lack. Returns whether
-     * it has done so.
-     */
-    public boolean startJournal(boolean mayReplay) {
-        SessionJournal next = null;
-        if (journal == null && isSettled()) {
-            next = mayReplay ? new ReplayJournal(uncounted) : new InboundJournal(uncounted);
-        } else if (journal instanceof InboundJournal fingerprints && mayReplay && isSettled()) {
-            next = fingerprints.successor(host.nanos());
+    /** Starts a journal, unless there is one or the client may resend stanzas that it would lack. Returns whether it has done so. */
+    public boolean startJournal() {
+        if (journal != null || !isSettled()) {
+            return false;
         }
-        journal = next == null ? journal : next;
-        return next != null;
+        journal = new ReplayJournal(uncounted);
+        return true;
     }
 
-    /** Determines the sequence number of the stanza that is being received. Returns whether the journal has a new entry. */
-    boolean identify(@Nullable Stanza stanza) {
-        if (journal instanceof ReplayJournal stanzas) {
-            stanzas.add(stanza, received + 1 - uncounted);
-            return true;
+    /** Adds the stanza that is being received to the journal, if there is one. */
+    void identify(@Nullable Stanza stanza) {
+        if (journal != null) {
+            journal.add(stanza, received + 1 - uncounted);
         }
-        if (journal instanceof InboundJournal fingerprints && stanza != null) {
-            originalNumber = fingerprints.add(stanza, received + 1 - uncounted, host.nanos());
-            return true;
-        }
-        return false;
     }
 
     /** Receives the stanzas of a restored journal again, with their original numbers. */
     public void replay(Consumer<Stanza> handler) {
-        if (journal instanceof ReplayJournal stanzas) {
-            for (ReplayJournal.Entry entry : stanzas.entries()) {
+        if (journal != null) {
+            for (ReplayJournal.Entry entry : journal.entries()) {
                 Stanza stanza = entry.stanza();
                 originalNumber = entry.number();
                 if (stanza != null) {
@@ -194,12 +180,6 @@ public final class InboundAckTracker implements HandledStanzaCounter {
                 }
                 incrementOnOwnLoop();
             }
-        }
-    }
-
-    void onResumed() {
-        if (journal instanceof InboundJournal fingerprints) {
-            fingerprints.onResumed(host.nanos());
         }
     }
 
@@ -308,7 +288,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     /** Returns whether no request of the client awaits its answer, and the journal holds no stanza. */
     boolean isIdle() {
-        return requests.isEmpty() && (!(journal instanceof ReplayJournal) || isSettled());
+        return requests.isEmpty() && (journal == null || isSettled());
     }
 
     private void answer() {
@@ -403,7 +383,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
      * @param lastCommitted the sequence number of the last room message in the log, or 0 if there is none
      * @param replicated the session's journal, or null if it has none
      */
-    public void restore(int before, int count, int lastCommitted, @Nullable SessionJournal replicated) {
+    public void restore(int before, int count, int lastCommitted, @Nullable ReplayJournal replicated) {
         journal = replicated;
         isResending = replicated == null;
         if (replicated != null) {
@@ -415,7 +395,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         received = before + count;
         delivered = count;
         safe = count;
-        reportable = count;
+        // A node lowers the count when it hands over fingerprints. A failover could report the higher one until the
+        // standby has the session, so the resumption waits for that.
+        reportable = replicated != null && replicated.replacesFingerprints() ? count - 1 : count;
     }
 
     @Override

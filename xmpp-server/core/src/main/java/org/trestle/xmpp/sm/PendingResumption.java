@@ -37,17 +37,15 @@ final class PendingResumption {
         this.isWanted = isWanted;
     }
 
-    /** Completes with true when the resumption must be examined again, or with false if a session without a replayed journal takes too long. */
+    /** Completes with true when the resumption must be examined again, or with false if a session without a journal takes too long. */
     CompletionStage<Boolean> start() {
         InboundAckTracker inbound = stream.inbound();
         StreamManagementReplication replication = stream.replication();
-        if (inbound.mayReportAll()) {
-            replication.whenReplicated(() -> result.complete(true));
-        } else if (inbound.journal() instanceof ReplayJournal journal) {
-            inbound.awaitEarlierCommits().thenRun(() -> replication.whenPassedOn(() -> promise(journal)));
-        } else {
+        ReplayJournal journal = inbound.journal();
+        if (journal == null) {
             return inbound.awaitSettled(session.context().timers());
         }
+        inbound.awaitEarlierCommits().thenRun(() -> replication.whenPassedOn(() -> promise(journal)));
         scheduleCheck();
         return result;
     }

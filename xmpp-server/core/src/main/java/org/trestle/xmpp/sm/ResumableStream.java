@@ -16,10 +16,8 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
-import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
@@ -156,8 +154,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             onClientReacted();
         }
         replication.startJournalIfPossible();
-        SessionJournal journal = inbound.journal();
-        if (journal != null && inbound.identify(stanza)) {
+        ReplayJournal journal = inbound.journal();
+        if (journal != null) {
+            inbound.identify(stanza);
             replication.replicateAdded(journal);
             if (journalSpace == null && isJournalFull()) {
                 journalSpace = new CompletableFuture<>();
@@ -168,7 +167,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     private boolean isJournalFull() {
-        SessionJournal journal = inbound.journal();
+        ReplayJournal journal = inbound.journal();
         return journal != null && journal.isFull(session.priority() == Priority.RESERVED);
     }
 
@@ -480,12 +479,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         if (refusal != null) {
             return CompletableFuture.completedFuture(refusal);
         }
-        // Without replay, a move may lower the count. Until the standby has the session, a failover could report the
-        // higher one.
-        boolean isReady = inbound.mayReportAll()
-                && !(inbound.journal() instanceof InboundJournal
-                        && inbound.hasMigrated()
-                        && replication.awaitsSnapshot());
+        boolean isReady = inbound.mayReportAll();
         if (!session.isDetached()) {
             XmppStream previous = session.stream();
             if (isReady) {
@@ -554,7 +548,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
      * and would reach the client before {@code <resumed/>}.
      */
     private void resend() {
-        inbound.onResumed();
         replication.discardWithheld();
         resending = true;
         unacknowledged.all().forEach(sent -> send(sent.stanza()));
@@ -583,7 +576,8 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             left.addAll(0, awaitingBinding);
         }
         boolean hasOwed = false;
-        if (inbound.journal() instanceof ReplayJournal journal && journal.hasOwed()) {
+        ReplayJournal journal = inbound.journal();
+        if (journal != null && journal.hasOwed()) {
             hasOwed = true;
             // The queues of the components keep the handled stanzas, unless they have left them to the session's next
             // node.

@@ -7,7 +7,6 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
-import org.trestle.xmpp.endpoint.duplicate.SessionJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.session.SessionReplication;
 
@@ -40,17 +39,14 @@ public interface StreamManagementReplication extends SessionReplication {
      */
     void removeUnsent(BitSet ages);
 
-    /** Starts the journal that the cluster's feature level allows, unless the client may resend stanzas that it would lack. */
+    /** Starts the session's journal, unless the client may resend stanzas that it would lack. */
     void startJournalIfPossible();
 
     /** Replicates the latest entry of the session's journal. The record may wait for the next frame, or for {@link #awaitJournal}. */
-    void replicateAdded(SessionJournal journal);
+    void replicateAdded(ReplayJournal journal);
 
     /** Replicates that the stanza with this number is owed. */
     void replicateOwed(ReplayJournal journal, int number);
-
-    /** Returns whether the standby has yet to acknowledge the session's latest snapshot. */
-    boolean awaitsSnapshot();
 
     /** Runs a task when the handled stanzas have reached their recipients' nodes, except for those that wait for a component. */
     void whenPassedOn(Runnable task);

@@ -303,8 +303,8 @@ final class InboundAckTrackerTest {
     @Test
     void aJournalStartsOnlyWhenNoEarlierStanzaCanBeResent() {
         receive(1);
-        assertFalse(tracker.startJournal(false));
+        assertFalse(tracker.startJournal());
         completeAllBarriers();
-        assertTrue(tracker.startJournal(false));
+        assertTrue(tracker.startJournal());
     }
 }

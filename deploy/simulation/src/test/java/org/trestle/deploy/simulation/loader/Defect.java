@@ -30,8 +30,6 @@ public enum Defect {
     JOURNAL_ALWAYS_SKIPPED("SessionSurvivalRule"),
     /** A resumption is answered before the stanzas of the journal are settled. */
     RESUMED_BEFORE_SETTLED("No(Duplicates|Loss)Rule|GivenUpRule|ArchiveExactlyOnceRule"),
-    /** Sessions keep fingerprints as during an upgrade, and therefore depend on what their clients resend. */
-    FINGERPRINTS_INSTEAD_OF_REPLAY("NoDuplicatesRule|GivenUpRule|OrderingRule"),
     /** The log takes a session's commits from a node that no longer serves it. */
     NO_COMMIT_FENCE("NoDuplicatesRule|GivenUpRule|ArchiveExactlyOnceRule"),
     /** The log takes a message whose predecessor has failed. */
@@ -161,9 +159,7 @@ public enum Defect {
 
     /** Returns whether the defect must already be present while the cluster is formed. */
     boolean affectsStartup() {
-        return this == STANDBY_IGNORES_SITES
-                || this == DEFERRED_PRESENCE_NOT_REPLICATED
-                || this == FINGERPRINTS_INSTEAD_OF_REPLAY;
+        return this == STANDBY_IGNORES_SITES || this == DEFERRED_PRESENCE_NOT_REPLICATED;
     }
 
     /** Returns whether a problem that the simulation reports is what this defect is expected to cause. */

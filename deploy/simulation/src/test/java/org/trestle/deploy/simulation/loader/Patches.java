@@ -156,7 +156,6 @@ public final class Patches {
             defect(Defect.NO_LOG_COUNT, "ReplayJournal", "reconcileWithLog", journal -> true),
             defect(Defect.JOURNAL_ALWAYS_SKIPPED, "ClientSession", "mayPrecedeJournal", message -> true),
             defect(Defect.RESUMED_BEFORE_SETTLED, "InboundAckTracker", "mayReportAll", none -> true),
-            defect(Defect.FINGERPRINTS_INSTEAD_OF_REPLAY, "SessionReplicator", "supportsReplay", none -> false),
             defect(Defect.NO_COMMIT_FENCE, "ClusterState", "isFromOwner", write -> true),
             defect(Defect.NO_REFUSAL_WAIT, "ClientSession$ChainHost", "afterErrorsReplicated", RUN_AT_ONCE),
             defect(Defect.NO_WAIT_FOR_LOG, "ClusterDeliveryPaths", "awaitLogDeliveries", COMPLETED),

@@ -21,11 +21,6 @@ public enum ResendHabit {
     /** This time precedes every run, which tells the stamp from those of the server. */
     private static final String STAMP = "2025-06-01T00:00:00Z";
 
-    /** Returns whether a cluster with members of the previous release keeps its promises to such a client. */
-    public boolean isRecognizedByFingerprints() {
-        return this == UNCHANGED || this == WITH_DELAY_STAMP;
-    }
-
     static String addDelayStamp(String xml, String sender) {
         return xml.contains(STAMP)
                 ? xml

@@ -9,7 +9,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.ElementFilter;
 import org.trestle.protocol.stanza.Iq;
@@ -23,10 +22,10 @@ import org.trestle.protocol.stanza.StanzaCodec;
  *
  * <p>The journal has a fingerprint of each unacknowledged stanza, which must reach the standby before the stanza takes
  * effect. After a move, a stanza with one of these fingerprints gets the number of its first copy, and any other stanza
- * gets an unused number. Streams from other servers have this journal. Sessions have it only below the feature level of the
- * {@link ReplayJournal}. This class is not thread-safe.
+ * gets an unused number. Streams from other servers have this journal, and sessions have a {@link ReplayJournal}. This class is
+ * not thread-safe.
  */
-public final class InboundJournal implements SessionJournal {
+public final class InboundJournal {
     /** The size at which the stream must stop reading until stanzas have been acknowledged. */
     private static final int MAX_ENTRIES = 1 << 15;
 
@@ -72,7 +71,7 @@ public final class InboundJournal implements SessionJournal {
         offset = uncounted;
     }
 
-    @Override
+    /** Returns the number of a new stanza at this position. It is never 0, which stands for no number. */
     public int newNumberAt(int position) {
         return position + offset == 0 ? 1 : position + offset;
     }
@@ -106,11 +105,6 @@ public final class InboundJournal implements SessionJournal {
         return 0;
     }
 
-    /** Returns the journal that continues this empty one, or null while the peer may still resend an expected stanza. */
-    public @Nullable ReplayJournal successor(long nanos) {
-        return expected.isEmpty() || nanos - lastResendNanos > RESEND_TIMEOUT_NANOS ? new ReplayJournal(offset) : null;
-    }
-
     /** Libraries send answers, their presence and requests to the server by themselves, also before they resend. */
     private static boolean mayPrecedeResends(Stanza stanza) {
         return stanza instanceof Iq iq ? !iq.isRequest() || !(iq.to() instanceof FullJid) : stanza.to() == null;
@@ -127,7 +121,7 @@ public final class InboundJournal implements SessionJournal {
                 .asLong();
     }
 
-    @Override
+    /** Forgets the stanzas up to a position, because they are settled. */
     public void acknowledge(int position) {
         while (!received.isEmpty() && received.element().position - position <= 0) {
             received.remove();
@@ -137,12 +131,10 @@ public final class InboundJournal implements SessionJournal {
         }
     }
 
-    @Override
-    public void continueAfter(int position) {
-        continueAfter(position, received.isEmpty() ? position : received.getLast().position);
-    }
-
-    /** Like {@link #continueAfter(int)}, for a journal that may lack entries up to the position {@code lastReceived}. */
+    /**
+     * Continues the stream on another node, which knows that the stanzas up to {@code position} are settled. The journal may lack
+     * entries up to the position {@code lastReceived}.
+     */
     public void continueAfter(int position, int lastReceived) {
         acknowledge(position);
         offset += SKIPPED_NUMBERS + Math.max(0, lastReceived - position);
@@ -172,23 +164,20 @@ public final class InboundJournal implements SessionJournal {
         return new InboundJournal(offset);
     }
 
-    @Override
-    public boolean isFull(boolean isService) {
+    public boolean isFull() {
         return received.size() >= MAX_ENTRIES;
     }
 
-    @Override
     public long footprint() {
         return ((long) received.size() + expected.size()) * ENTRY_BYTES;
     }
 
-    @Override
+    /** Encodes the latest addition, which {@link #applyAdded} repeats on a replica. */
     public void writeAdded(ByteBuf out) {
         received.getLast().write(out);
         StanzaCodec.number(out, expected.size());
     }
 
-    @Override
     public void applyAdded(ByteBuf in) {
         received.add(Entry.read(in));
         long stillExpected = StanzaCodec.number(in);
@@ -197,7 +186,6 @@ public final class InboundJournal implements SessionJournal {
         }
     }
 
-    @Override
     public void write(ByteBuf out) {
         out.writeInt(offset);
         for (Deque<Entry> entries : List.of(received, expected)) {

@@ -16,12 +16,13 @@ import org.trestle.protocol.stanza.StanzaCodec;
 /**
  * The stanzas that a session has received and that may not be settled yet. The session's next node replays them with their
  * sequence numbers, and reports them all as handled. A client therefore never resends a stanza that may have had an effect, and
- * nothing depends on which stanzas it resends. This class is not thread-safe.
+ * nothing depends on which stanzas it resends. A position is the count of XEP-0198 that acknowledges a stanza. Positions and
+ * sequence numbers wrap around. This class is not thread-safe.
  *
  * <p>A stanza is <em>owed</em> if the client was told that it is handled, although it still waits for a component. It must then be
  * delivered even if the session ends.
  */
-public final class ReplayJournal implements SessionJournal {
+public final class ReplayJournal {
     private static final long MAX_BYTES = 1 << 20;
     private static final long MAX_SERVICE_BYTES = 8 << 20;
     private static final int ENTRY_OVERHEAD_BYTES = 48;
@@ -65,13 +66,14 @@ public final class ReplayJournal implements SessionJournal {
     private int offset;
 
     private long bytes;
+    private boolean replacesFingerprints;
 
     /** @param offset the difference between the number of the next stanza and its position */
     public ReplayJournal(int offset) {
         this.offset = offset;
     }
 
-    @Override
+    /** Returns the number of a new stanza at this position. It is never 0, which stands for no number. */
     public int newNumberAt(int position) {
         return position + offset == 0 ? 1 : position + offset;
     }
@@ -91,7 +93,7 @@ public final class ReplayJournal implements SessionJournal {
         return List.copyOf(entries);
     }
 
-    @Override
+    /** Forgets the stanzas up to a position, because they are settled. */
     public void acknowledge(int position) {
         while (!entries.isEmpty() && entries.element().position - position <= 0) {
             Entry settled = entries.remove();
@@ -121,10 +123,25 @@ public final class ReplayJournal implements SessionJournal {
         return committed == 0 || committed - newNumberAt(next) <= 0;
     }
 
-    @Override
+    /** Continues the session on another node, which knows that the stanzas up to this position are settled. */
     public void continueAfter(int position) {
         acknowledge(position);
         offset += SKIPPED_NUMBERS;
+    }
+
+    /**
+     * Makes the stanzas behind a position avoid a number that a {@linkplain FingerprintJournalCodec journal of fingerprints} has
+     * used. The gap keeps {@link #reconcileWithLog} from taking an earlier message for the next one.
+     */
+    void avoid(int number, int settled) {
+        int least = number + SKIPPED_NUMBERS - settled;
+        offset = least - offset > 0 ? least : offset;
+        replacesFingerprints = true;
+    }
+
+    /** Returns whether this node has got the journal as one of fingerprints. */
+    public boolean replacesFingerprints() {
+        return replacesFingerprints;
     }
 
     /** Marks a stanza as owed. Returns false if it is already. */
@@ -155,22 +172,20 @@ public final class ReplayJournal implements SessionJournal {
         }
     }
 
-    @Override
+    /** Returns whether the stream must stop reading until stanzas have been acknowledged. */
     public boolean isFull(boolean isService) {
         return bytes >= (isService ? MAX_SERVICE_BYTES : MAX_BYTES);
     }
 
-    @Override
     public long footprint() {
         return bytes;
     }
 
-    @Override
+    /** Encodes the latest addition, which {@link #applyAdded} repeats on a replica. */
     public void writeAdded(ByteBuf out) {
         entries.getLast().write(out);
     }
 
-    @Override
     public void applyAdded(ByteBuf in) {
         append(new Entry(in.readInt(), in.readInt(), readBytes(in)));
     }
@@ -184,7 +199,6 @@ public final class ReplayJournal implements SessionJournal {
         putOwed(in.readInt(), readBytes(in));
     }
 
-    @Override
     public void write(ByteBuf out) {
         StanzaCodec.number(out.writeInt(offset), entries.size());
         entries.forEach(each -> each.write(out));

@@ -53,7 +53,7 @@ final class InboundJournalWriter {
     }
 
     boolean isFull() {
-        return journal.isFull(false);
+        return journal.isFull();
     }
 
     /** Returns whether other nodes get the journal, and not only the handled count. */

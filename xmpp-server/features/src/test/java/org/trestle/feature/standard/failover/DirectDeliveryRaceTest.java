@@ -47,8 +47,7 @@ final class DirectDeliveryRaceTest extends ArchiveFixture {
 
     /** Stores a message offline on a node that fails before it can acknowledge it, and returns Alice's next connection. */
     private Peer aliceMovesAfterStoring(String body) throws Exception {
-        disableReplay();
-        String id = enabled(alice);
+        String id = enabledAsConnector(alice);
         cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
         cluster.settle();
         cluster.node(0).barriersBlocked = true;

@@ -51,8 +51,7 @@ final class FailoverRaceTest extends ArchiveFixture {
 
     @Test
     void aSenderThatMovesResendsWhatItsPreviousNodeBuffers() throws Exception {
-        disableReplay();
-        String sender = enabled(alice);
+        String sender = enabledAsConnector(alice);
         String recipient = enabled(bob);
         loseNode(1);
         sendDirectly(alice, "1");

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.feature.mam.ArchiveFixture;
@@ -153,14 +152,11 @@ final class JournalReplayTest extends ArchiveFixture {
         bob.expectNothing();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {Cluster.LEVEL_FENCED_DELIVERY, Cluster.LEVEL_REPLAYED_JOURNAL})
-    void aFailedCommitIsRepeatedAheadOfItsSuccessor(int level) throws Exception {
-        setLevel(level);
+    @Test
+    void aFailedCommitIsRepeatedAheadOfItsSuccessor() throws Exception {
         resumable();
         submitTwoMessages();
-        assertEquals(
-                level < Cluster.LEVEL_REPLAYED_JOURNAL ? 1 : 2, cluster.log().held(home().id));
+        assertEquals(2, cluster.log().held(home().id));
 
         cluster.log().failFirst(home().id, new ClusterUnavailableException("no quorum"));
         cluster.log().release(home().id);
@@ -394,25 +390,6 @@ final class JournalReplayTest extends ArchiveFixture {
         cluster.node(1).component("cb1");
         pass(400);
         assertTrue(alice.isReading());
-    }
-
-    @Test
-    void aSessionFromBeforeTheUpgradeIsReplayedAfterIt() throws Exception {
-        disableReplay();
-        String id = resumable();
-        home().barriersBlocked = true;
-        direct(alice, bob.jid, "resent");
-        bob.expectMessage("resent");
-        Peer moved = resumed(alice, 2, id, 0, 0);
-        setLevel(Cluster.LEVEL_REPLAYED_JOURNAL);
-        direct(moved, bob.jid, "resent");
-        await(moved.safe());
-
-        cluster.node(2).barriersBlocked = true;
-        direct(moved, bob.jid, "replayed");
-        bob.expectMessage("replayed");
-        resumed(moved, 1, id, 0, 2);
-        bob.expectNothing();
     }
 
     private TestCluster.Node home() {

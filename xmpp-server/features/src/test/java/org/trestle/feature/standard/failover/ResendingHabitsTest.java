@@ -14,8 +14,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.feature.mam.ArchiveFixture;
 import org.trestle.feature.muc.RoomFixture;
-import org.trestle.feature.support.IqRequester;
-import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.Peer;
@@ -23,12 +21,10 @@ import org.trestle.server.RoomClients;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.route.bus.FrameType;
 
-/** After a failover, each stanza arrives once on every path, whether the server replays it or the client resends it. */
+/** After a failover, each stanza arrives once on every path, whether the server replays it or a connector resends it. */
 @Tag("slow")
 @Tag("selection")
 final class ResendingHabitsTest extends ArchiveFixture {
-    private static final String DELAY = "<delay xmlns='urn:xmpp:delay' stamp='2020-01-01T00:00:00Z'/>";
-
     private enum Path {
         DIRECT(Message.Type.HEADLINE, BOB + "/b"),
         ARCHIVED(Message.Type.CHAT, BOB),
@@ -45,39 +41,29 @@ final class ResendingHabitsTest extends ArchiveFixture {
         }
 
         /** Sends one message for each letter. */
-        void send(Peer from, String letters, String extension) {
-            letters.chars()
-                    .forEach(each -> RoomFixture.sends(from, type, to, "<body>" + (char) each + "</body>" + extension));
+        void send(Peer from, String letters) {
+            letters.chars().forEach(each -> RoomFixture.sends(from, type, to, "<body>" + (char) each + "</body>"));
         }
     }
 
     static Stream<Arguments> habits() {
-        return Stream.of(Path.values())
-                .flatMap(path -> Stream.of(
-                        Arguments.of(path, true, "", ""),
-                        Arguments.of(path, false, "", ""),
-                        Arguments.of(path, false, "b", ""),
-                        Arguments.of(path, false, "abc", DELAY)));
+        return Stream.of(Path.values()).flatMap(path -> Stream.of(Arguments.of(path, true), Arguments.of(path, false)));
     }
 
     @ParameterizedTest
     @MethodSource("habits")
-    void onlyTheSameStanzaIsADuplicate(Path path, boolean isReplayed, String resent, String extension)
-            throws Exception {
+    void onlyTheSameStanzaIsADuplicate(Path path, boolean isReplayed) throws Exception {
         Peer recipient = path == Path.COMPONENT ? cluster.node(1).component("cb1") : bob;
         if (path == Path.ROOM) {
             RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
         } else if (path == Path.OFFLINE) {
             bobLeaves();
         }
-        if (!isReplayed) {
-            disableReplay();
-        }
-        String id = enabled(alice);
+        String id = isReplayed ? enabled(alice) : enabledAsConnector(alice);
         cluster.timers.advance(Duration.ofSeconds(1)); // This confirms Alice's presence, for which the log would wait.
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
-        path.send(alice, "abc", "");
+        path.send(alice, "abc");
         if (path == Path.OFFLINE) {
             TestCluster.awaitCondition(
                     "the messages are stored",
@@ -87,13 +73,12 @@ final class ResendingHabitsTest extends ArchiveFixture {
         }
         loseNode(0);
 
-        int handled = isReplayed ? 3 : 0;
-        Peer again = resumed(alice, 2, id, 0, handled);
-        path.send(again, resent, extension);
-        path.send(again, "xaz", "");
+        Peer again = resumed(alice, 2, id, 0, isReplayed ? 3 : 0);
+        path.send(again, isReplayed ? "" : "abc");
+        path.send(again, "xaz");
 
         if (path == Path.OFFLINE) {
-            assertEquals(handled + resent.length() + 3, TestCluster.await(again.safe()));
+            assertEquals(6, TestCluster.await(again.safe()));
             recipient = cluster.node(1).client("bob", "b");
             recipient.ignoresPresence = true;
             expect(recipient.send(Presence.of(Presence.Type.AVAILABLE, null, null)), "abc");
@@ -102,48 +87,14 @@ final class ResendingHabitsTest extends ArchiveFixture {
     }
 
     @Test
-    void aSecondFailoverInTheMiddleOfResendingRepeatsNothing() throws Exception {
-        disableReplay();
-        String id = enabled(alice);
-        cluster.node(0).barriersBlocked = true;
-        Path.DIRECT.send(alice, "abc", "");
-        expect(bob, "abc");
-        loseNode(0);
-        Peer second = resumed(alice, 2, id, 0, 0);
-        cluster.node(2).barriersBlocked = true;
-        Path.DIRECT.send(second, "a", DELAY);
-        loseNode(2);
-
-        Path.DIRECT.send(resumed(alice, 1, id, 0, 0), "abcx", DELAY + DELAY);
-
-        expect(bob, "x");
-    }
-
-    @Test
-    void aPingAheadOfTheResentStanzasDoesNotMakeThemNew() throws Exception {
-        disableReplay();
-        String id = enabled(alice);
-        cluster.node(0).barriersBlocked = true;
-        Path.DIRECT.send(alice, "aa", "");
-        expect(bob, "aa");
-        loseNode(0);
-        Peer again = resumed(alice, 2, id, 0, 0);
-
-        new IqRequester(again).result(Iq.Type.GET, TestCluster.DOMAIN, "<ping xmlns='urn:xmpp:ping'/>");
-        Path.DIRECT.send(again, "aaax", "");
-
-        expect(bob, "ax");
-    }
-
-    @Test
     void aStanzaHasNoEffectBeforeTheStandbyCanRecognizeIt() throws Exception {
         String id = enabled(alice);
         cluster.settle();
         cluster.node(0).dropsFrames = FrameType::isReplication;
-        Path.DIRECT.send(alice, "a", "");
+        Path.DIRECT.send(alice, "a");
         loseNode(0);
 
-        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "ax", "");
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 0), "ax");
 
         expect(bob, "ax");
     }
@@ -173,9 +124,9 @@ final class ResendingHabitsTest extends ArchiveFixture {
         String id = enabled(alice);
         TestCluster.Node previous = cluster.node(0);
         cluster.log().stall(previous.id);
-        Path.ARCHIVED.send(alice, "a", "");
+        Path.ARCHIVED.send(alice, "a");
         TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(previous.id) > 0);
-        Path.DIRECT.send(resumed(alice, 2, id, 0, 1), "x", "");
+        Path.DIRECT.send(resumed(alice, 2, id, 0, 1), "x");
         cluster.log().release(previous.id);
         expect(bob, "ax");
         bob.expectNothing();
@@ -187,7 +138,7 @@ final class ResendingHabitsTest extends ArchiveFixture {
         String id = enabled(alice);
         TestCluster.Node paused = cluster.node(0);
         cluster.log().stall(paused.id);
-        Path.ARCHIVED.send(alice, "a", "");
+        Path.ARCHIVED.send(alice, "a");
         TestCluster.awaitCondition("the commit waits", () -> cluster.log().held(paused.id) > 0);
         paused.leaseDecision = new CompletableFuture<>();
         cluster.log().failHeld(paused.id);

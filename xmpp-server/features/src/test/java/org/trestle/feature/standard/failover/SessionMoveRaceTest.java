@@ -29,14 +29,10 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
-import org.trestle.server.ServerInternals;
 import org.trestle.server.TestCluster;
 import org.trestle.server.TestEventLoops;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
-import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.sm.InboundAckTracker;
-import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Reproduces what the delivery simulation has found in the move of a session to another node. */
@@ -537,46 +533,6 @@ final class SessionMoveRaceTest extends ArchiveFixture {
         cluster.node(0).jammed(false);
 
         resumed(bob, 2, id, 0, 0).expectMessage("during the change");
-    }
-
-    @Test
-    void aCountBelowThatOfThePreviousReplicaIsReportedOnlyWhenTheNewStandbyHasIt() throws Exception {
-        disableReplay();
-        String id = enabled(alice);
-        cluster.timers.advance(ServerInternals.TICK);
-        cluster.settle();
-        InboundAckTracker inbound =
-                ResumableStream.of((ClientSession) alice.endpoint()).inbound();
-        TestCluster.Node previous = cluster.node(0);
-        previous.dropsFrames = frame -> {
-            previous.barriersBlocked = inbound.delivered() > 0;
-            return false;
-        };
-        alice.chat(bob.jid, "1");
-        while (!previous.barriersBlocked) {
-            cluster.settle();
-            cluster.timers.advance(Duration.ofMillis(10));
-        }
-        TestCluster.Node next = cluster.node(2);
-        next.standbyAcksBlocked = true;
-
-        CompletableFuture<ResumeResult> attempt =
-                alice.resuming(next, new Peer(cluster.loop(), (BareJid) alice.jid.bare()), id, 0);
-        CompletableFuture<Void> snapshotSent = new CompletableFuture<>();
-        next.dropsFrames = frame -> {
-            if (FrameType.isReplication(frame)) {
-                snapshotSent.complete(null);
-            }
-            return false;
-        };
-        await(snapshotSent);
-        cluster.settle();
-        assertFalse(attempt.isDone());
-
-        next.standbyAcksBlocked = false;
-        resumed(alice, 2, id, 0, 0).chat(bob.jid, "2");
-        bob.expectMessage("1");
-        bob.expectMessage("2");
     }
 
     @Test

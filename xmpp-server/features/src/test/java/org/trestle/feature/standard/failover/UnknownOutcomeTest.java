@@ -34,9 +34,9 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
     }
 
     /** Enables resumption for Alice, whose node then acknowledges nothing. */
-    private String joinAndStopAcknowledging() throws Exception {
+    private String joinAndStopAcknowledging(boolean isConnector) throws Exception {
         RoomClients.joinAll(alice, bob, cluster.node(2).client("carol", "c"));
-        String id = enabled(alice);
+        String id = isConnector ? enabledAsConnector(alice) : enabled(alice);
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
         return id;
@@ -51,8 +51,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         RoomClients.ROOM + "/bob,true"
     })
     void onlyAResentRequestForAnEndedSessionHasAnUnknownOutcome(String to, boolean lags) throws Exception {
-        disableReplay();
-        String id = joinAndStopAcknowledging();
+        String id = joinAndStopAcknowledging(true);
         alice.send(request(to, "resent"));
         bob.expectIq(Iq.Type.SET, "resent");
         loseNode(0);
@@ -67,13 +66,14 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
         }
 
         assertTrue(isUnknown(again.send(request(to, "resent")), "resent"));
+        again.safe(); // A connector requests an acknowledgement when it has resent everything.
         assertFalse(isUnknown(again.send(request(to, "new")), "new"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"bob@trestle.test/b", RoomClients.ROOM + "/bob"})
     void aReplayedRequestForAnEndedSessionHasAnUnknownOutcome(String to) throws Exception {
-        String id = joinAndStopAcknowledging();
+        String id = joinAndStopAcknowledging(false);
         alice.send(request(to, "replayed"));
         bob.expectIq(Iq.Type.SET, "replayed");
         loseNode(0);
@@ -90,7 +90,7 @@ final class UnknownOutcomeTest extends ReplicatedClusterFixture {
     @Test
     void aRequestThatARoomHasRefusedDoesNotArriveWhenItIsReplayed() throws Exception {
         String to = RoomClients.ROOM + "/dave";
-        String id = joinAndStopAcknowledging();
+        String id = joinAndStopAcknowledging(false);
         assertFalse(isUnknown(alice.send(request(to, "refused")), "refused"));
         loseNode(0);
         Peer dave = cluster.node(2).client("dave", "d");
