@@ -52,14 +52,17 @@ public interface Cluster {
      */
     int LEVEL_ORDERED_HANDOVER = 10;
 
+    /** The first feature level at which a standby holds the acknowledged stanzas that wait for a recipient. */
+    int LEVEL_CUSTODY = 11;
+
     /** The feature level that this release supports. */
-    int CURRENT_LEVEL = LEVEL_ORDERED_HANDOVER;
+    int CURRENT_LEVEL = LEVEL_CUSTODY;
 
     /**
      * The feature level of the previous release, which is the oldest one that forms a cluster with this one. A node serves
      * only at this level or a higher one.
      */
-    int OLDEST_LEVEL = LEVEL_FENCED_DELIVERY;
+    int OLDEST_LEVEL = LEVEL_ORDERED_HANDOVER;
 
     NodeId self();
 
