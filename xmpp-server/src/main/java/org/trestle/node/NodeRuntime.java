@@ -24,6 +24,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.disk.DiskStallDetector;
 import org.trestle.cluster.disk.DiskStallDetector.DiskThread;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.node.UpgradeCheck;
 import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.feature.upload.UploadService;
 import org.trestle.net.NettyTransportSelector;
@@ -83,6 +84,7 @@ final class NodeRuntime {
         NodeConfig config = options.node();
         DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
         started.add("data directory", directory);
+        UpgradeCheck.requireSupportedCluster(config.data());
         NativeLibraryDirectory.choose(config.data());
         LocalNodeSettings saved = LocalNodeSettings.read(config.data());
         state = saved.withInterfaceNames(); // Earlier releases saved the letters.

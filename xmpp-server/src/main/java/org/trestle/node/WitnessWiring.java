@@ -20,6 +20,7 @@ import org.trestle.cluster.api.NewNodeAdvice;
 import org.trestle.cluster.disk.DiskStallDetector;
 import org.trestle.cluster.disk.DiskStallDetector.DiskThread;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.node.UpgradeCheck;
 import org.trestle.cluster.raft.AtomixLogFactory;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.operations.clock.ClockAlarms;
@@ -79,6 +80,7 @@ final class WitnessWiring {
         NodeConfig config = options.node();
         started.add("data directory", DataDirectoryLock.acquire(config.data()));
         requireNoStore(config.data());
+        UpgradeCheck.requireSupportedCluster(config.data());
         NativeLibraryDirectory.choose(config.data());
         PortCheck.check(ClusterConfig.ports(config.listen()));
         HostNetworkMonitor network = HostNetworkMonitor.start();

@@ -14,6 +14,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.MembershipException;
@@ -84,6 +85,13 @@ final class ClusterJoinFinalizer {
     }
 
     private CompletionStage<Void> vote(Consumer<String> progress) throws IOException {
+        // The previous release admits this one at any level. A voter that does not serve could cost it its quorum.
+        if (host.hasMemberBelowOldestLevel()) {
+            return abandon(
+                    "this release needs feature level " + Cluster.OLDEST_LEVEL
+                            + ", which the cluster reaches when each member runs 1.4.0 or is removed",
+                    progress);
+        }
         List<NodeId> seeds = seeds();
         return Retry.within(
                         host.timers(),

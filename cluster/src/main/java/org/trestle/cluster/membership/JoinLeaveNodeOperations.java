@@ -52,6 +52,9 @@ public interface JoinLeaveNodeOperations {
 
     Tables tables();
 
+    /** Asks the other members whether one runs below {@link org.trestle.cluster.api.Cluster#OLDEST_LEVEL}. Blocks. */
+    boolean hasMemberBelowOldestLevel() throws IOException;
+
     /** Returns the names of all non-empty tables. */
     Set<String> tableNames();
 

@@ -132,7 +132,7 @@ public final class MembershipRequestHandler {
      * @param trusted the result of {@link #isTrusted}
      */
     public CompletionStage<byte[]> handleAdmission(byte[] signedRequest, byte[] binding, boolean trusted) {
-        // The leader may run the previous release, which admits a node of any release.
+        // The leader may run the previous release, which admits a node of its own release.
         if (isOlder(AdmissionProtocol.Request.decode(
                 AdmissionProtocol.SignedRequest.decode(signedRequest).body()))) {
             return answer(OLDER_RELEASE);
@@ -170,7 +170,7 @@ public final class MembershipRequestHandler {
                 .thenApply(AdmissionProtocol.Response::encode);
     }
 
-    /** The previous release is refused even during an upgrade, because its request equals that of all earlier releases. */
+    /** The previous release is refused even during an upgrade, because the level may rise before it has joined. */
     private static boolean isOlder(AdmissionProtocol.Request request) {
         return request.level() < Cluster.CURRENT_LEVEL;
     }

@@ -183,6 +183,11 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
         return now != null && now.liveness().serving();
     }
 
+    @Override
+    public boolean hasMemberBelowOldestLevel() throws IOException {
+        return !UpgradeCheck.olderMembers(data()).isEmpty();
+    }
+
     int level() {
         LocalClusterMember now = currentMember;
         return now == null ? components.state().level() : now.level();

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,20 +94,27 @@ final class NodeUpAnnouncer implements LivenessCommands {
     }
 
     /**
-     * Raises the level of an older cluster, or fails while one of its older members may still run. A member that has been
-     * declared lost is not waited for. It can return only with a supported release, because the links refuse any other.
+     * Raises the level of an older cluster, or fails while a member of an earlier release may still run. That includes the
+     * previous release, whose operator can still return to the release before it. A member that has been declared lost is not
+     * waited for. It can return only with a supported release, because the links refuse any other.
      */
     private CompletionStage<Void> reachOldestLevel() {
         List<MemberRecord> outdated = state.outdatedMembers();
         if (outdated.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        String names = outdated.stream().map(MemberRecord::name).collect(Collectors.joining(", "));
-        if (outdated.stream().noneMatch(member -> state.epochs().up(member.id()))) {
+        List<String> running = state.members().stream()
+                .filter(member -> !member.id().equals(self.get().id()))
+                .filter(member -> state.levelOf(member.id()) < Cluster.CURRENT_LEVEL)
+                .filter(member -> state.epochs().up(member.id()))
+                .map(MemberRecord::name)
+                .toList();
+        if (running.isEmpty()) {
             return tables.commit(state.oldestLevelChange(outdated)).thenCompose(outcome -> reachOldestLevel());
         }
-        String reason = "this node serves when no member of a release before 1.3.0 runs any more. Stop " + names
-                + ", and start each with this node's release.";
+        String reason = "the cluster is below feature level " + Cluster.OLDEST_LEVEL
+                + ", so this node does not serve while an earlier release may run on " + String.join(", ", running)
+                + ". " + UpgradeCheck.REMEDY;
         if (!reason.equals(rejection)) {
             rejection = reason;
             LOG.info("{}", reason);

@@ -22,9 +22,6 @@ final class FrameWireFormat {
      */
     static final int VERSION = Cluster.CURRENT_LEVEL;
 
-    /** The version of all releases from 0.2.0 to 1.3.0, which therefore does not show their feature level. */
-    static final int SHARED_VERSION = 2;
-
     /**
      * Optional fourth byte of a greeting. It marks a link for Raft and failure detection (the control plane). Releases
      * without a control plane ignore it.
@@ -62,7 +59,7 @@ final class FrameWireFormat {
         return version > VERSION
                 ? "it runs a later release, which does not accept this one; install that release on this node"
                 : "its release is too old for this node or for the cluster's feature level; install this node's release"
-                        + " there. To upgrade a cluster from a release before 1.3.0, stop all nodes, then start them all"
+                        + " there. To upgrade a cluster from a release before 1.4.0, stop all nodes, then start them all"
                         + " with one release";
     }
 

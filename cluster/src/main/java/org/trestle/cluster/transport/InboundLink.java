@@ -236,13 +236,15 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             return;
         }
         int version = Math.min(newest, FrameWireFormat.VERSION);
-        boolean isCompatible = version >= oldest
-                && context.versions.agree(open.channel(), version)
-                && context.versions.supportOf(known.node(), instance, version) != PeerVersions.Support.TOO_OLD;
+        boolean isCompatible = version >= oldest && context.versions.agree(open.channel(), version);
         ByteBuf greeting = Unpooled.buffer();
         greeting.writeByte(isCompatible ? version : FrameWireFormat.VERSION);
         if (!isCompatible) {
             out.add(FrameKind.HELLO, "", 0, greeting);
+            if (newest == FeatureLevelProbe.VERSION) {
+                loop(open::close);
+                return;
+            }
             context.incompatible(known, newest);
             // Close the connection only after this node's greeting has been flushed, so that the other node also learns
             // that the protocol versions are incompatible.

@@ -16,9 +16,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
@@ -28,15 +26,12 @@ import org.trestle.cluster.transport.PeerException.Kind;
 
 /**
  * One attempt to connect to a peer, and the resulting connection. It connects, performs the TLS handshake, verifies the
- * peer's node ID, sends the greeting, and {@linkplain PeerVersions checks the peer's release}. It notifies its {@link OutboundLink} once when the connection is ready for
+ * peer's node ID, and exchanges greetings. It notifies its {@link OutboundLink} once when the connection is ready for
  * frames, and once when it has failed or closed.
  */
 final class OutboundConnection extends ChannelInboundHandlerAdapter implements FrameSink {
     /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
     static final int HIGH_WATER = 1 << 20;
-
-    /** The interval at which a connection checks whether the peer's release is known. */
-    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(50);
 
     private final PeerLinkDependencies context;
     private final OutboundLink link;
@@ -55,9 +50,6 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     private long lastRead;
     private long greetingSent;
     private long instance = PeerInstances.UNKNOWN;
-    /** The protocol version in the peer's greeting, or 0 before it. */
-    private int version;
-
     private boolean greeted;
     private boolean over;
 
@@ -210,8 +202,6 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         FrameWriter out = outbox;
         if (greeted) {
             link.received(kind, id, body);
-        } else if (version != 0 && out != null) {
-            onRelease(kind, body.toString(StandardCharsets.UTF_8), out);
         } else if (kind == FrameKind.HELLO && body.isReadable() && out != null) {
             onGreeting(body, out);
         } else {
@@ -220,57 +210,18 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     }
 
     private void onGreeting(ByteBuf answer, FrameWriter out) {
-        version = answer.readUnsignedByte();
+        int version = answer.readUnsignedByte();
         Channel open = channel;
         if (open == null || !context.versions.agree(open, version)) {
-            refuseRelease();
+            refuseRelease(version);
         } else if (isAdmitted(answer)) {
-            checkRelease(out);
+            establish(out);
         } else {
             end(Kind.UNREACHABLE, "it is connected to another process with this node's identity");
         }
     }
 
-    /** A link for one-way messages cannot ask for the peer's release, and waits until another link has done that. */
-    private void checkRelease(FrameWriter out) {
-        if (over) {
-            return;
-        }
-        PeerVersions.Support support = context.versions.supportOf(link.peer().node(), instance, version);
-        if (support == PeerVersions.Support.SUPPORTED) {
-            establish(out);
-        } else if (support == PeerVersions.Support.TOO_OLD) {
-            context.onDisplaced.accept(link.peer().node());
-            refuseRelease();
-        } else {
-            diagnosis = DialFailure.UNREACHABLE;
-            if (link.role() == PeerLinkType.REQUESTS) {
-                out.add(FrameKind.REQUEST, PeerVersions.RELEASE_SUBJECT, 0, new byte[0]);
-            } else {
-                checkReleaseLater(out);
-            }
-        }
-    }
-
-    private void checkReleaseLater(FrameWriter out) {
-        context.timers.after(RELEASE_POLL_INTERVAL, () -> loop.execute(() -> checkRelease(out)));
-    }
-
-    private void onRelease(FrameKind kind, String answer, FrameWriter out) {
-        if (link.role() != PeerLinkType.REQUESTS || (kind != FrameKind.RESPONSE && kind != FrameKind.FAILURE)) {
-            malformed("it sent a " + kind + " instead of its release");
-        } else if (kind == FrameKind.RESPONSE) {
-            context.versions.recordRelease(link.peer().node(), instance, answer);
-            checkRelease(out);
-        } else if (answer.contains(PeerException.UNKNOWN_SUBJECT)) {
-            checkReleaseLater(out);
-        } else {
-            // A peer with another history refuses everything except the requests that compare and repair the histories.
-            establish(out);
-        }
-    }
-
-    private void refuseRelease() {
+    private void refuseRelease(int version) {
         diagnosis = DialFailure.INCOMPATIBLE;
         context.incompatible(link.peer(), version);
         malformed(FrameWireFormat.incompatibleMessage(version));

@@ -47,10 +47,10 @@ final class NodeUpAnnouncerTest {
         long epoch = node.state().epochs().epoch(LocalNode.SELF);
 
         assertThrows(CompletionException.class, () -> announce(announcer));
-        assertTrue(announcer.rejection().contains("Stop other, and start"), announcer.rejection());
+        assertTrue(announcer.rejection().contains("may run on other. Either"), announcer.rejection());
         assertEquals(epoch, node.state().epochs().epoch(LocalNode.SELF));
 
-        recordLevel(Cluster.CURRENT_LEVEL);
+        recordLevel(OTHER, Cluster.CURRENT_LEVEL);
         announce(announcer);
         assertEquals("", announcer.rejection());
         assertEquals(Cluster.CURRENT_LEVEL, node.state().level());
@@ -67,6 +67,25 @@ final class NodeUpAnnouncerTest {
     }
 
     @Test
+    void theLevelOfARunningClusterOfThePreviousReleaseIsNotRaisedForItsLostMember() {
+        addMember(Cluster.OLDEST_LEVEL - 1);
+        node.nodes().lost(OTHER, node.state().epochs().epoch(OTHER));
+        NodeId third = new NodeId("00000000000000c3");
+        recordLevel(third, Cluster.OLDEST_LEVEL);
+        NodeAddress address = new NodeAddress("127.0.0.3", 5290);
+        node.nodes().up(new MemberRecord(third, "third", address, address));
+        NodeUpAnnouncer announcer = announcer();
+
+        assertThrows(CompletionException.class, () -> announce(announcer));
+        assertTrue(announcer.rejection().contains("may run on third. Either"), announcer.rejection());
+        assertEquals(Cluster.OLDEST_LEVEL - 1, node.state().level());
+
+        recordLevel(third, Cluster.CURRENT_LEVEL);
+        announce(announcer);
+        assertEquals(Cluster.OLDEST_LEVEL, node.state().level());
+    }
+
+    @Test
     void aMemberOfThePreviousReleaseIsNotWaitedFor() {
         addMember(Cluster.OLDEST_LEVEL);
         announce(announcer());
@@ -75,18 +94,18 @@ final class NodeUpAnnouncerTest {
 
     private void addMember(int level) {
         if (level > 1) { // The first release recorded no level.
-            recordLevel(level);
+            recordLevel(OTHER, level);
         }
         NodeAddress address = new NodeAddress("127.0.0.2", 5290);
         node.nodes().up(new MemberRecord(OTHER, "other", address, address));
     }
 
-    private void recordLevel(int level) {
+    private void recordLevel(NodeId member, int level) {
         node.tables()
                 .commit(Change.of()
                         .put(
                                 "cluster",
-                                "level/" + OTHER,
+                                "level/" + member,
                                 Integer.toString(level).getBytes(US_ASCII))
                         .build());
     }

@@ -61,10 +61,18 @@ final class FeatureLevelTest {
         for (int level : new int[] {FeatureLevel.CURRENT, Cluster.OLDEST_LEVEL, FeatureLevel.CURRENT}) {
             recordLevel(A, level);
             assertEquals(Cluster.OLDEST_LEVEL, machine.state.level());
-            assertNull(rows().get(FeatureLevel.REACHED), "a member of 1.3.0 would not have this row");
+            assertEquals(Cluster.OLDEST_LEVEL, FeatureLevel.of(rows().get(FeatureLevel.REACHED)));
         }
         recordLevel(B, FeatureLevel.CURRENT);
         assertEquals(FeatureLevel.CURRENT, machine.state.level());
+    }
+
+    @Test
+    void theLogOfALevelBelowTenStoresNoReachedLevel() {
+        recordLevel(A, Cluster.LEVEL_ORDERED_HANDOVER);
+        recordLevel(B, Cluster.LEVEL_FENCED_DELIVERY);
+        assertEquals(Cluster.LEVEL_FENCED_DELIVERY, machine.state.level());
+        assertNull(rows().get(FeatureLevel.REACHED), "a member of 1.3.0 would not have this row");
     }
 
     @Test

@@ -18,16 +18,19 @@ import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.DialFailure;
 
 /** Tests protocol version negotiation. Other releases rely on the exact bytes of the greeting. */
 final class GreetingTest {
     private static final int REQUESTS = 1;
+
+    /** The version of all releases from 0.2.0 to 1.3.0. */
+    private static final int SHARED_VERSION = 2;
 
     private final Mesh mesh = new Mesh();
     private NettyTransport a;
@@ -98,12 +101,6 @@ final class GreetingTest {
         assertTrue(words.contains("too old") && words.contains("stop all nodes"), words);
     }
 
-    /** Greets as the process that {@link ReleasedPeer} stands for. */
-    private SSLSocket greetAsReleased() throws Exception {
-        int shared = FrameWireFormat.SHARED_VERSION;
-        return greet(shared, REQUESTS, shared, 0, 0, 0, 0, 0, 0, 0, 0, (int) ReleasedPeer.INSTANCE, 0);
-    }
-
     private static void assertRefused(SSLSocket socket) throws Exception {
         try (socket) {
             assertEquals(
@@ -119,44 +116,54 @@ final class GreetingTest {
     }
 
     @Test
-    void aReleaseWhoseGreetingHasNoInstanceIsRefused() throws Exception {
-        assertRefused(greet(FrameWireFormat.SHARED_VERSION, REQUESTS, FrameWireFormat.SHARED_VERSION));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"1.1.0\na3c45704", "1.2.0\nccea2428"})
-    @Tag("slow")
-    @Tag("selection")
-    void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused(String release) throws Exception {
-        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), release, 1)) {
+    void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused() throws Exception {
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), SHARED_VERSION, SHARED_VERSION)) {
             assertEquals(
                     PeerException.Kind.UNREACHABLE, Mesh.failure(request(peer)).kind());
 
             assertEquals(DialFailure.INCOMPATIBLE, a.dialFailure(B));
-            assertEquals(Set.of(PeerVersions.RELEASE_SUBJECT), peer.subjects);
-            assertRefused(greetAsReleased());
+            assertEquals(Set.of(), peer.subjects);
+            assertRefused(greet(SHARED_VERSION, REQUESTS, SHARED_VERSION));
         }
     }
 
     @Test
-    @Tag("slow")
-    @Tag("selection")
     void thePreviousReleaseIsAcceptedUntilTheLevelRises() throws Exception {
-        a.requireLevel(Cluster.OLDEST_LEVEL);
-        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), "1.3.0\necafed2a", 2)) {
+        int previous = Cluster.OLDEST_LEVEL;
+        a.requireLevel(previous);
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), previous, previous)) {
             Mesh.await(request(peer));
-            try (SSLSocket inbound = greetAsReleased()) {
-                int answerBytes = FrameWireFormat.LENGTH + FrameWireFormat.FIXED + 1 + 2 * Long.BYTES;
-                byte[] answer = inbound.getInputStream().readNBytes(answerBytes);
-                assertEquals(FrameWireFormat.SHARED_VERSION, answer[FrameWireFormat.LENGTH + FrameWireFormat.FIXED]);
+            try (SSLSocket inbound = greet(previous, REQUESTS, previous)) {
+                assertEquals(previous, version(inbound));
 
                 a.requireLevel(Cluster.CURRENT_LEVEL);
 
                 assertEquals(-1, inbound.getInputStream().read());
             }
-            assertRefused(greetAsReleased());
+            assertRefused(greet(previous, REQUESTS, previous));
             Mesh.failure(request(peer));
             assertEquals(DialFailure.INCOMPATIBLE, a.dialFailure(B));
         }
+    }
+
+    /** The peers are of 1.3.0, of 1.4.0 at level 9, and of 1.4.0 at level 10. */
+    @ParameterizedTest
+    @CsvSource({"2, 2, BELOW_OLDEST_LEVEL", "10, 2, BELOW_OLDEST_LEVEL", "10, 10, OLDEST_LEVEL_REACHED"})
+    void aProbeLearnsTheLevelOfAnEarlierRelease(int newest, int oldest, FeatureLevelProbe.Result expected)
+            throws Exception {
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), newest, oldest)) {
+            assertEquals(expected, new FeatureLevelProbe(mesh.identity(A)).probe(peer.address()));
+        }
+    }
+
+    @Test
+    void aProbeLearnsNothingFromThisReleaseOrAStoppedNode() throws Exception {
+        FeatureLevelProbe probe = new FeatureLevelProbe(mesh.identity(B));
+        NodeAddress address = Mesh.address(a);
+        assertEquals(FeatureLevelProbe.Result.UNKNOWN, probe.probe(address));
+        assertEquals(0, mesh.rejected(TransportMeters.Reason.MALFORMED));
+
+        Mesh.await(a.close());
+        assertEquals(FeatureLevelProbe.Result.UNKNOWN, probe.probe(address));
     }
 }

@@ -15,25 +15,24 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.address.NodeAddress;
 
-/** The cluster port of a node of a release from 1.1.0 to 1.3.0. It answers every request with its release. */
+/** The cluster port of a node of an earlier release. It answers every request with no bytes. */
 final class ReleasedPeer implements AutoCloseable {
-    static final long INSTANCE = 7;
+    private static final long INSTANCE = 7;
 
     /** The subjects of the frames that have arrived. */
     final Set<String> subjects = ConcurrentHashMap.newKeySet();
 
-    private final String release;
-    private final AtomicInteger requestsUntilStarted;
+    private final int newest;
+    private final int oldest;
     private final ServerSocket port;
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** @param requestsUntilStarted how many requests arrive before the node has registered its handlers */
-    ReleasedPeer(TransportIdentity identity, String release, int requestsUntilStarted) throws Exception {
-        this.release = release;
-        this.requestsUntilStarted = new AtomicInteger(requestsUntilStarted);
+    /** Accepts the protocol versions from {@code oldest} to {@code newest}. */
+    ReleasedPeer(TransportIdentity identity, int newest, int oldest) throws Exception {
+        this.newest = newest;
+        this.oldest = oldest;
         TlsCredential credential = new TlsCredential(identity.key(), List.of(identity.certificate()));
         port = PeerTls.context(credential, UntrustedPeersTest.ANYBODY)
                 .getServerSocketFactory()
@@ -61,19 +60,16 @@ final class ReleasedPeer implements AutoCloseable {
                         frame.readCharSequence(frame.readUnsignedByte(), UTF_8).toString();
                 long id = frame.readLong();
                 if (kind == FrameKind.HELLO) {
+                    int common = Math.min(newest, frame.readUnsignedByte());
                     ByteBuf greeting = Unpooled.buffer()
-                            .writeByte(FrameWireFormat.SHARED_VERSION)
+                            .writeByte(common >= oldest ? common : newest)
                             .writeLong(INSTANCE)
                             .writeLong(FrameWireFormat.ADMITTED);
                     send(socket, kind, id, ByteBufUtil.getBytes(greeting));
                     continue;
                 }
                 subjects.add(subject);
-                if (requestsUntilStarted.getAndDecrement() > 0) {
-                    send(socket, FrameKind.FAILURE, id, (PeerException.UNKNOWN_SUBJECT + subject).getBytes(UTF_8));
-                } else {
-                    send(socket, FrameKind.RESPONSE, id, release.getBytes(UTF_8));
-                }
+                send(socket, FrameKind.RESPONSE, id, new byte[0]);
             }
         }
     }

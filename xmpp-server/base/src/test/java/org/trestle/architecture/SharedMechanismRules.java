@@ -55,6 +55,8 @@ final class SharedMechanismRules {
             // Programs that are no members, and commands that run without a node.
             "(edge|bridge|turn)\\..*|node.TurnMain|operations.diagnostics.doctor.StartupDiagnosis",
             "node.(ConfigurationCheck|DataMain)",
+            // This check precedes the opening of the data from which the cluster time follows.
+            "cluster.transport.FeatureLevelProbe",
             // Checks of what another program would accept now, and the Date header.
             "feature.reachability.(ServerCertificateTrustCheck|probe\\..*)",
             "operations.diagnostics.probe.ComponentPortProbe|net.RemoteServerTrustManager|net.http.ResponseWriter",

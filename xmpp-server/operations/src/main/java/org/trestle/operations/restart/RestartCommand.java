@@ -1,6 +1,8 @@
 package org.trestle.operations.restart;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import org.trestle.cluster.node.UpgradeCheck;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -34,6 +36,11 @@ public final class RestartCommand {
     public static ConsoleCommand<Confirmation> of(Path data) {
         return ConsoleCommand.change(WORDS, USAGE, SUMMARY, request -> {
             NodeRestart restart = new NodeRestart(LocalNode.find(data, request), request);
+            try {
+                UpgradeCheck.requireSupportedCluster(data);
+            } catch (IOException refused) {
+                throw new ConsoleException("the node was not restarted: " + refused.getMessage());
+            }
             Programs.onStop(restart::cancel);
             return restart.run();
         });
