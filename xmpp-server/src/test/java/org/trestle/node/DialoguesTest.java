@@ -36,7 +36,6 @@ import org.trestle.auth.fast.HashedTokenMechanism;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.ldap.TestLdapServer;
 import org.trestle.feature.oidc.TestProvider;
 import org.trestle.runtime.console.CommandDispatcher;
@@ -173,7 +172,6 @@ final class DialoguesTest {
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
-            case "a node runs 1.3.0" -> node.level = Cluster.LEVEL_FENCED_DELIVERY;
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();
             case "this node is a clone" -> node.machines.becomeClone();
@@ -262,7 +260,6 @@ final class DialoguesTest {
             }
             case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
-            case "every node has been upgraded" -> node.level = Cluster.CURRENT_LEVEL;
             case "a picture logo.webp" ->
                 Files.write(
                         data.resolve("logo.webp"),

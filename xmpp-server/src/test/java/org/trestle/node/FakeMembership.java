@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.base.address.NodeAddress;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
@@ -25,7 +24,6 @@ abstract class FakeMembership implements Membership {
     static final NodeId THIRD = new NodeId("3f00000000000003");
     final LocalTables tables = new LocalTables(Capability.catalogOf(Capabilities.declarations()));
     ClusterStatus status = TestClusterStatuses.alone();
-    int level = Cluster.CURRENT_LEVEL;
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {

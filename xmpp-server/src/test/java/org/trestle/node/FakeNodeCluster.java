@@ -61,9 +61,4 @@ record FakeNodeCluster(NodeId self, NodeRpc rpc, ClusterSessionDirectory directo
         listener.accept(true);
         return () -> {};
     }
-
-    @Override
-    public int level() {
-        return membership.level;
-    }
 }

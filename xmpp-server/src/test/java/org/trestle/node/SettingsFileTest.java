@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.AdministratorCredential;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
@@ -413,9 +412,6 @@ final class SettingsFileTest {
         String domains =
                 "domain = chat.example.org\ndomains.\"example.net\" {}\ncomponents.sms.secret { file = secret }\n";
         String entry = "components.\"%s\".secret { file = secret }\n";
-        fake.level = Cluster.OLDEST_LEVEL;
-        assertTrue(refusal(domains + entry.formatted("irc.example.org")).contains("finish the upgrade"));
-        fake.level = Cluster.LEVEL_ORDERED_HANDOVER;
         String cases = """
                 rooms.sms | "rooms.sms.chat.example.org"
                 news.chat.example.org | write this name as news

@@ -400,9 +400,7 @@ final class EventLoopFrameSender {
 
     /** The receiver may have the only other copy of these frames, so a timeout must not discard them. */
     private void handleOverdue(OutgoingFrames link) {
-        if (!bus.expectsSecondAcknowledgements()) {
-            link.discardOverdue(bus.nanos());
-        } else if (link.isEmpty()) {
+        if (link.isEmpty()) {
             requestAcknowledgement(link);
         }
     }

@@ -224,13 +224,6 @@ final class OutgoingFrames {
         return !acked.isEmpty() && now - acked.element().at > SECOND_ACK_TIMEOUT_NANOS;
     }
 
-    /** Discards the frames whose second acknowledgement is overdue, for a receiver that may never send it. */
-    void discardOverdue(long now) {
-        while (isOverdue(now)) {
-            forgetOldest();
-        }
-    }
-
     /**
      * Retransmits frames that appear to be lost. Call it periodically while frames are retained. {@code open} is true if
      * the link is writable.

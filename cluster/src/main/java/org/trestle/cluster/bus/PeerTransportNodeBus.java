@@ -30,7 +30,6 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.NodeMemory;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.liveness.MemberEpochView;
@@ -440,10 +439,6 @@ public final class PeerTransportNodeBus implements NodeBus {
 
     boolean isOver(NodeId node, long epoch) {
         return epoch == 0 || members.ended(node, epoch);
-    }
-
-    boolean expectsSecondAcknowledgements() {
-        return members.hasLevel(Cluster.LEVEL_ORDERED_HANDOVER);
     }
 
     boolean isWritable(NodeId node) {

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
@@ -197,8 +196,7 @@ public final class Liveness implements AutoCloseable {
     private void reportIfCutOff(long now) {
         if (ownEpoch == NONE
                 && lastEpoch != NONE
-                && now - lastQuorum >= lease.lease().plus(lease.margin()).toNanos()
-                && members.hasLevel(Cluster.LEVEL_ORDERED_HANDOVER)) {
+                && now - lastQuorum >= lease.lease().plus(lease.margin()).toNanos()) {
             pings.reportCutOff(lastEpoch);
         }
     }

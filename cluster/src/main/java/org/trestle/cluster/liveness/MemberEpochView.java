@@ -22,11 +22,6 @@ public interface MemberEpochView {
         return "";
     }
 
-    /** Returns whether all members have this feature level. */
-    default boolean hasLevel(int level) {
-        return true;
-    }
-
     /** Returns whether the member has an epoch that has not ended. */
     default boolean isUp(NodeId node) {
         return !ended(node, epoch(node));

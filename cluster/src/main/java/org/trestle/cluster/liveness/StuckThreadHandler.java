@@ -16,7 +16,6 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.loop.ThreadSample;
 import org.trestle.base.loop.WatchedThread;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.liveness.ThreadWatchdog.Condition;
@@ -146,9 +145,6 @@ public final class StuckThreadHandler {
 
     private void exchangeReports() {
         reports.keySet().retainAll(members.members());
-        if (!members.hasLevel(Cluster.LEVEL_ORDERED_HANDOVER)) {
-            return;
-        }
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self())) {
                 transport

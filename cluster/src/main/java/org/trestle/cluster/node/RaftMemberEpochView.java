@@ -45,11 +45,6 @@ record RaftMemberEpochView(NodeId self, ReplicatedLog log, ClusterState state) i
     }
 
     @Override
-    public boolean hasLevel(int level) {
-        return state.level() >= level;
-    }
-
-    @Override
     public boolean ended(NodeId node, long epoch) {
         return !state.epochs().accepts(node, epoch);
     }

@@ -338,7 +338,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                 && !lease.standbyInstances().isEmpty()
                 && contactWith(address, holder.session()) == Contact.CONNECTED;
         counted.pairedSeconds = isNewPair ? counted.pairedSeconds + 1 : 0;
-        if (counted.pairedSeconds >= PAIRING_SECONDS && leases.supportsPairing()) {
+        if (counted.pairedSeconds >= PAIRING_SECONDS) {
             submit(counted, () -> leases.update(address, this::withStandbySeenNow));
         }
     }

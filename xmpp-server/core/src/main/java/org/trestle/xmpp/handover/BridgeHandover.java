@@ -238,7 +238,7 @@ public final class BridgeHandover implements AutoCloseable {
                 || !ConnectorLeases.isComponent(address)
                 || LeaseAddress.isInPool(address)
                 || pools.isPool(address)
-                || !instances.isOrdered(address)) {
+                || !instances.isEnabled(address)) {
             return;
         }
         Takeover fresh = newTakeover(address, holder);
@@ -438,7 +438,7 @@ public final class BridgeHandover implements AutoCloseable {
 
         /** A participant that has joined before an upgrade, or beyond a limit, has no seat. It must be told and counted nevertheless. */
         void addUnrecorded() {
-            if (instances.isOrdered(domain)) {
+            if (instances.isEnabled(domain)) {
                 joins.forEachConfirmed(domain, (session, join) -> {
                     Jid call = join.address().bare();
                     if (join.instance().equals(former)

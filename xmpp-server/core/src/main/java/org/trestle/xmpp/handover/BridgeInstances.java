@@ -65,14 +65,9 @@ public final class BridgeInstances {
         return hasHandover.test(domain);
     }
 
-    /** Returns whether the participants of a domain's calls are tracked by instance. */
+    /** Returns whether the participants of a domain's calls are tracked by instance, and recorded for an ordered handover. */
     boolean isEnabled(String domain) {
         return hasHandover(domain) || pools.isPool(domain);
-    }
-
-    /** Returns whether the calls of a domain are recorded, so that they can be handed over in order. */
-    boolean isOrdered(String domain) {
-        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER && isEnabled(domain);
     }
 
     /** Returns the session of this cluster that has an address, or null. */

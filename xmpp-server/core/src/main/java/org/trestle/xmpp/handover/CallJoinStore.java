@@ -163,13 +163,13 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
         return unknown;
     }
 
-    /** A {@link CallReplay} repeats the joins. While the cluster is being upgraded, each node repeats its confirmed ones. */
+    /** A {@link CallReplay} repeats the joins. If the handover has been turned off since, each node repeats its confirmed ones. */
     private boolean isUnknown(CallJoin join, String instance) {
         return !join.hasEnded()
                 && !join.instance().equals(instance)
                 && (!Muc.isJoin(join.presence())
                         || (join.occupant() != null
-                                && !instances.isOrdered(join.address().domain())));
+                                && !instances.isEnabled(join.address().domain())));
     }
 
     /** Returns the presence with which a participant joins at an instance, or null if it has left or has been taken back meanwhile. */

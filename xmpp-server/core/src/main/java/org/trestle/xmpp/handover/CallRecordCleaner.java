@@ -53,7 +53,7 @@ record CallRecordCleaner(
 
     private void clean(CallRecord call, Duration retention) {
         String domain = call.call.domain();
-        if (!instances.isOrdered(domain)) {
+        if (!instances.isEnabled(domain)) {
             call.seats().clear();
             return;
         }

@@ -106,7 +106,7 @@ public final class CallRecorder {
                 && call != null
                 && call.local() != null
                 && call.resource() == null
-                && instances.isOrdered(call.domain());
+                && instances.isEnabled(call.domain());
     }
 
     private CompletionStage<Boolean> record(Iq request, Jid call, Jid sender) {
@@ -236,7 +236,7 @@ public final class CallRecorder {
     private boolean isRecorded(Endpoint bridge, Jid call) {
         return call.local() != null
                 && ConnectorSessions.isSession(bridge.sessionId())
-                && instances.isOrdered(call.domain());
+                && instances.isEnabled(call.domain());
     }
 
     private boolean admitsSeat(Jid user) {

@@ -147,7 +147,7 @@ final class Takeover {
     /** Returns whether another round must follow. */
     private boolean advance() {
         BridgeInstances instances = services.instances();
-        if (!instances.isOrdered(domain)
+        if (!instances.isEnabled(domain)
                 || instances.ownLease(domain, successor) == null
                 || instances.pools().isPool(domain) != isInPool) {
             return false;

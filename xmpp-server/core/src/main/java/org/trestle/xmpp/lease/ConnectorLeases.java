@@ -85,11 +85,6 @@ public final class ConnectorLeases {
         this.timers = timers;
     }
 
-    /** Returns whether all members know a lease's {@link Pairing}, and let its holder yield. */
-    public boolean supportsPairing() {
-        return cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER;
-    }
-
     public static String addressOf(Binding session) {
         return session.account() + '/' + session.resource();
     }
@@ -270,9 +265,7 @@ public final class ConnectorLeases {
             return waiting.vacated(Lease.Cause.UNREACHABLE, timers.now(), name);
         }
         if (needsSuccessor(lease, name) && readiness.mayReplaceHolder()) {
-            return supportsPairing()
-                    ? waiting.yieldingTo(name)
-                    : waiting.vacated(Lease.Cause.UNRESPONSIVE, timers.now(), name);
+            return waiting.yieldingTo(name);
         }
         return waiting;
     }
@@ -344,7 +337,7 @@ public final class ConnectorLeases {
                 return lease;
             }
             Lease reported = lease.withHolder(holder.withProgram(program));
-            return pings == null || !supportsPairing()
+            return pings == null
                     ? reported
                     : reported.withPairing(lease.pairing().withPings(pings));
         });
@@ -370,24 +363,18 @@ public final class ConnectorLeases {
     }
 
     /**
-     * Invites a standby to replace the holder, which keeps the lease until that standby is ready. Below feature level 10, the holder's
-     * lease ends at once. It changes nothing without a holder.
+     * Invites a standby to replace the holder, which keeps the lease until that standby is ready. It changes nothing
+     * without a holder.
      *
      * @param instance the name of a standby, or an empty string for any
      * @param deadline when the invitation ends
      */
     public CompletionStage<Lease> switchTo(String address, String instance, Instant deadline) {
-        return update(address, lease -> {
-            if (lease.holder() != null && supportsPairing()) {
-                return lease.withPairing(lease.pairing().withSwitch(new Pairing.Switch(instance, deadline)));
-            }
-            return lease.standbyInstances().stream()
-                    .map(Lease.Instance::name)
-                    .filter(name -> instance.isEmpty() || name.equals(instance))
-                    .findFirst()
-                    .map(name -> lease.vacated(Lease.Cause.SWITCHED, timers.now(), name))
-                    .orElse(lease);
-        });
+        return update(
+                address,
+                lease -> lease.holder() == null
+                        ? lease
+                        : lease.withPairing(lease.pairing().withSwitch(new Pairing.Switch(instance, deadline))));
     }
 
     /** Withdraws the invitation of {@link #switchTo}, unless a standby has accepted it. */

@@ -77,13 +77,12 @@ public final class ComponentArguments {
             }
         }
         if (ComponentAddresses.isFullAddress(key) && !GatewayStore.isComponent(tables, key)) {
-            checkFullAddress(cluster, settings, key, domains);
+            checkFullAddress(settings, key, domains);
         }
         return name;
     }
 
-    private static void checkFullAddress(
-            Cluster cluster, ClusterWideSettingsStore settings, String address, Collection<String> domains)
+    private static void checkFullAddress(ClusterWideSettingsStore settings, String address, Collection<String> domains)
             throws ConsoleException {
         if (domains.isEmpty()) {
             throw conflict("a full address such as " + address
@@ -99,10 +98,6 @@ public final class ComponentArguments {
                     || (each.use() == ReservedDomain.Use.MEETINGS && isTenantOf(each.domain(), address))) {
                 throw conflict(each.user() + " uses the address " + address + "; choose another name");
             }
-        }
-        if (cluster.level() < Cluster.LEVEL_ORDERED_HANDOVER) {
-            throw conflict("the address " + address
-                    + " needs this release on every node; finish the upgrade first (\"xmpp cluster status\")");
         }
     }
 
@@ -210,7 +205,7 @@ public final class ComponentArguments {
                 && !domains.contains(ComponentAddresses.serverOf(name, domains, primary))) {
             throw new ConsoleException("write the full address, such as \"" + name + "." + primary + "\"");
         }
-        checkFullAddress(entry.node().cluster(), entry.node().settings(), name, domains);
+        checkFullAddress(entry.node().settings(), name, domains);
     }
 
     /** Returns the domains that are served once the settings file of this entry has been applied. */

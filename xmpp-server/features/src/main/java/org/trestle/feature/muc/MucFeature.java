@@ -87,8 +87,8 @@ public final class MucFeature implements Feature {
         Timers timers = context.services().timers();
         MucServiceDomains services =
                 new MucServiceDomains(cluster.tables(), context.services().domains());
-        RoomStore store = new RoomStore(
-                cluster.tables(), cluster::level, timers, context.services().registry());
+        RoomStore store =
+                new RoomStore(cluster.tables(), timers, context.services().registry());
         FeatureServices featureServices = context.services();
         RoomMemoryQuotaCalculator costModel =
                 new RoomMemoryQuotaCalculator(cluster.tables(), store, featureServices.priorities());

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -133,17 +132,6 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
         release();
         pass(TIMEOUT_SECONDS);
         assertEquals(List.of("alice unavailable", "bob unavailable"), sorted(received(bob)));
-    }
-
-    @Test
-    void duringAnUpgradeEachNodeRepeatsOnlyTheConfirmedJoins() throws Exception {
-        Peer carol = cluster.node(1).client("carol", "desk");
-        carol.send(presence(carol));
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).maxLevel = Cluster.LEVEL_FENCED_DELIVERY;
-        }
-        takeOver("second");
-        assertEquals(List.of("alice available", "bob available"), sorted(atBridge()));
     }
 
     @ParameterizedTest

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
 import org.trestle.feature.connector.FakeCallProgram.Kind;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -360,21 +361,17 @@ final class CallRestorationTest extends BridgeHandoverFixture {
     }
 
     @Test
-    void aCallFromBeforeTheUpgradeEndsAndIsCounted() throws Exception {
-        setMaxLevel(Cluster.LEVEL_FENCED_DELIVERY);
+    void aCallWithoutARecordEndsAndIsCounted() throws Exception {
         meet(Kind.SIMPLE, "ann");
-        setMaxLevel(Cluster.LEVEL_ORDERED_HANDOVER);
+        Tables tables = cluster.node(0).tables();
+        Change.Builder deletion = Change.of();
+        tables.rows(CallRecordStore.TABLE).forEach(row -> deletion.delete(CallRecordStore.TABLE, row.key()));
+        TestCluster.await(tables.commit(deletion.build()));
         join("ben");
         switchTo("b", newProgram());
         assertEquals(List.of(), program.joins);
         assertReceived("ann", HandoverOutcome.NOT_REPEATABLE.reason());
         assertEquals(2, report().total());
-    }
-
-    private void setMaxLevel(int level) {
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).maxLevel = level;
-        }
     }
 
     private void meet(Kind ofProgram, String... names) throws Exception {

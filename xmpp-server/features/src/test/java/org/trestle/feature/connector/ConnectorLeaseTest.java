@@ -11,10 +11,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.Conference;
 import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
@@ -23,8 +21,6 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.lease.ConnectorLeases;
-import org.trestle.xmpp.lease.Lease;
-import org.trestle.xmpp.lease.Pairing;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
@@ -121,17 +117,6 @@ final class ConnectorLeaseTest {
         assertTrue(isInvited("standby", Readiness.WAITING));
         assertNull(leases.of(BRIDGE).holder());
         instance("restarted", false).attach(node, SECRET);
-    }
-
-    @Test
-    void duringAnUpgradeASwitchStoresNothingThatOlderMembersWouldMisread() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
-        instance("active", false).attach(node, SECRET);
-        assertWaits(instance("standby", false));
-        Lease lease = TestCluster.await(leases.switchTo(BRIDGE, "", cluster.timers.now()));
-        assertNull(lease.holder());
-        assertEquals("standby", lease.successor());
-        assertEquals(new Pairing(PingHabit.IGNORES, null, null), lease.pairing());
     }
 
     @Test

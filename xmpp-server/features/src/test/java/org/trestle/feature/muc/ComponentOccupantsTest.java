@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.support.PictureFixture;
@@ -388,27 +387,6 @@ final class ComponentOccupantsTest extends PictureFixture {
         assertEquals(
                 3, seen.stream().filter(each -> in("Ben").equals(each.from())).count());
         assertEquals(List.of("Ann", "alice"), nicknames());
-    }
-
-    /** Below feature level 10, this release stores the same rows as release 1.3.0. */
-    @ParameterizedTest
-    @EnumSource
-    void aSecondAddressWaitsForTheUpgradeOfAllNodes(Setup setup) throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_FENCED_DELIVERY);
-        connect(setup, 2);
-        send(gateway, join(ANN, "Ann"));
-        assertTrue(Rooms.occupants(cluster.node(0).tables, ROOM).stream()
-                .anyMatch(each -> each.session().equals(gateway.endpoint().sessionId())));
-        assertRefused(Condition.RESOURCE_CONSTRAINT, onlyFor(BEN, effectsOf(gateway, join(BEN, "Ben"))));
-        assertRefused(Condition.NOT_ACCEPTABLE, onlyFor(BEN, effectsOf(gateway, groupchat(BEN, "as Ann"))));
-
-        cluster.nodes.forEach(node -> node.maxLevel = Integer.MAX_VALUE);
-        send(gateway, join(BEN, "Ben"));
-        assertRecipients(effectsOf(gateway, groupchat(ANN, "still Ann")), ANN, BEN);
-        gateway.isNonzaHandled(ConnectorProtocol.RELEASE);
-        gateway.closeStream();
-        pass(2);
-        assertEquals(List.of("alice"), nicknames());
     }
 
     @Test

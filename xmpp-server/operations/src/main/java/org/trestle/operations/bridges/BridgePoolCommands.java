@@ -109,13 +109,6 @@ public final class BridgePoolCommands implements Subsystem {
         return ComponentAddresses.all(name, settings.domainNames());
     }
 
-    private void requireLevel() throws ConsoleException {
-        if (cluster.level() < Cluster.LEVEL_ORDERED_HANDOVER) {
-            throw conflict("pools and drains of call bridges need feature level " + Cluster.LEVEL_ORDERED_HANDOVER
-                    + "; upgrade all nodes first");
-        }
-    }
-
     private static ConsoleException conflict(String reason) {
         return new ConsoleException(ErrorCategory.CONFLICT, reason + "; nothing was changed");
     }
@@ -127,9 +120,6 @@ public final class BridgePoolCommands implements Subsystem {
             default -> throw new ConsoleException("the pool must be on or off; nothing was changed");
         };
         String name = bridgeOf(request);
-        if (isPool) {
-            requireLevel();
-        }
         if (isPool != callBridges.isPool(name)) {
             for (String address : addressesOf(name)) {
                 if (isPool) {
@@ -214,7 +204,6 @@ public final class BridgePoolCommands implements Subsystem {
     private Confirmation drain(ConsoleRequest request) throws ConsoleException {
         Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : Duration.ZERO;
         DrainTarget target = targetOf(request);
-        requireLevel();
         boolean hasAlternative = target.hasAlternative();
         if (!hasAlternative && !request.has(FORCE)) {
             throw conflict("no other " + target.kind()

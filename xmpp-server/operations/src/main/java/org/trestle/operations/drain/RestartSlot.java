@@ -88,7 +88,7 @@ final class RestartSlot {
             return null;
         }
         try {
-            // Below feature level 10, a holder does not say whether it reboots.
+            // A row from below feature level 10 does not say whether its holder reboots.
             return FORMAT.read(
                     row.value(),
                     in -> new Holder(
@@ -132,9 +132,7 @@ final class RestartSlot {
             out.writeUTF(cluster.self().value());
             out.writeUTF(process);
             out.writeBoolean(returns);
-            if (cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER) {
-                out.writeBoolean(reboots);
-            }
+            out.writeBoolean(reboots);
         });
         Change.Builder change = Change.of()
                 .put(

@@ -49,7 +49,6 @@ final class RestartSlotTest {
     private final Member first = new Member();
     private final Member second = new Member();
     private final Member third = new Member();
-    private int level = Cluster.CURRENT_LEVEL;
     private boolean quorum = true;
     private boolean storeComplete = true;
     private boolean sessionsReplicated = true;
@@ -212,14 +211,6 @@ final class RestartSlotTest {
     }
 
     @Test
-    void aHolderOfThePreviousReleaseMayBeRebooting() throws Exception {
-        level = Cluster.LEVEL_FENCED_DELIVERY;
-        first.restart().attempt();
-        first.stop();
-        assertEquals(WAITING, after(RestartSlot.MAX_HOLD_TIME.minus(MOMENT), second.request(Purpose.REBOOT)));
-    }
-
-    @Test
     void aRestartWithoutATimeLimitSoonRefusesToFollowABrokenOne() throws Exception {
         first.restartWith(Purpose.RESTART, BROKEN);
         assertRefused(
@@ -350,7 +341,6 @@ final class RestartSlotTest {
         final NodeId id = new NodeId("%016x".formatted(members.size() + 1));
         final Cluster cluster = fake(Cluster.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> id;
-            case "level" -> level;
             case "tables" -> tables;
             case "serving" -> quorum;
             case "standbys" -> standbys();

@@ -53,8 +53,7 @@ public final class BridgeChooser {
 
     /** Returns the responses that apply to the guest, with the decisive one first. The stage never fails. */
     CompletionStage<List<CallLookupResponse>> choose(String id, List<CallLookupResponse> responses) {
-        if (cluster.level() < Cluster.LEVEL_ORDERED_HANDOVER
-                || responses.stream().noneMatch(each -> each.kind() == Kind.WELCOME)) {
+        if (responses.stream().noneMatch(each -> each.kind() == Kind.WELCOME)) {
             return CompletableFuture.completedFuture(responses);
         }
         return choose(id, responses, 1)

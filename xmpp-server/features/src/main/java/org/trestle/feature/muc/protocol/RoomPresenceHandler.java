@@ -127,10 +127,6 @@ public final class RoomPresenceHandler {
         Change.Builder change = Change.of();
         RoomRules rules = store.rules(live);
         RoomException.ifPresent(rules.checkNickname(live.address(), nick, from));
-        RoomException.when(
-                Occupant.sharesPeer(session) && !store.separatesAddresses(),
-                Condition.RESOURCE_CONSTRAINT,
-                "a component can have only one address in a room until all nodes are upgraded; join again afterwards");
         remoteOccupants.checkJoin(live, from, session);
         checkNickname(live, nick, from);
         Room last = live.room();

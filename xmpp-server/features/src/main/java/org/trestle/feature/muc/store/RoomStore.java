@@ -15,12 +15,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
@@ -61,7 +59,6 @@ public final class RoomStore {
     public static final String TRANSIENT_SUFFIX = "-";
 
     private final Tables tables;
-    private final IntSupplier featureLevel;
     private final RejectedMessages rejectedMessages;
     private final RecentDepartures departures = new RecentDepartures();
     private volatile @Nullable RoomLimits limits;
@@ -74,8 +71,7 @@ public final class RoomStore {
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
 
-    public RoomStore(Tables tables, IntSupplier featureLevel, Timers timers, MeterRegistry registry) {
-        this.featureLevel = featureLevel;
+    public RoomStore(Tables tables, Timers timers, MeterRegistry registry) {
         this.tables = tables;
         this.rejectedMessages = new RejectedMessages(tables, timers, registry);
     }
@@ -91,8 +87,8 @@ public final class RoomStore {
     }
 
     /**
-     * Returns the {@link Occupant#session} that the sender of a stanza has or would get in a room. Below feature level 10, a
-     * component's first address in a room gets the ID of the peer's session itself, and keeps it until it leaves.
+     * Returns the {@link Occupant#session} that the sender of a stanza has or would get in a room. An address of a
+     * component that has joined below feature level 10 has the ID of the peer's session itself, and keeps it until it leaves.
      */
     public String sessionOf(BareJid room, Stanza stanza, ConnectedPeer sender) {
         String peerSession = sender.sessionId();
@@ -101,14 +97,8 @@ public final class RoomStore {
         }
         Jid from = Objects.requireNonNullElse(stanza.from(), sender.address());
         Occupant first = occupant(room.toString(), peerSession);
-        boolean usesPeerSession =
-                first == null ? !separatesAddresses() : first.jid().equals(from);
+        boolean usesPeerSession = first != null && first.jid().equals(from);
         return usesPeerSession ? peerSession : Occupant.sessionOf(peerSession, from);
-    }
-
-    /** Returns whether all nodes can serve several addresses of one component in a room. */
-    public boolean separatesAddresses() {
-        return featureLevel.getAsInt() >= Cluster.LEVEL_ORDERED_HANDOVER;
     }
 
     /** Returns the {@link AccountIdentity} of an address. */

@@ -32,7 +32,7 @@ final class RoomStoreTest {
     private static final BareJid ROOM = BareJid.of("talk@conference.trestle.test");
 
     private final Tables tables = new LocalTables();
-    private final RoomStore store = new RoomStore(tables, () -> Integer.MAX_VALUE, unused(), new SimpleMeterRegistry());
+    private final RoomStore store = new RoomStore(tables, unused(), new SimpleMeterRegistry());
 
     private static Timers unused() {
         return (Timers) Proxy.newProxyInstance(
