@@ -25,14 +25,15 @@
   any_errors_fatal: true
   tasks:
     # The releases before 1.0.0 report no version.
-    - name: Refuse a rolling upgrade from a release before 1.3.0
+    - name: Refuse a rolling upgrade below feature level 10
       ansible.builtin.fail:
         msg: >-
-          Nothing was changed: a node runs a release before 1.3.0, with which this release forms no cluster.
-          Take a backup, run "systemctl stop trestle" on all machines, and run the playbook again.
+          Nothing was changed: a rolling upgrade to this release needs feature level 10, and this cluster is below it.
+          Either run 1.4.0 on every node, and remove the members that do not return, until "xmpp cluster status" shows that level.
+          Or take a backup, run "systemctl stop trestle" on all machines, and run the playbook again.
       when:
         - works.stdout is search('Quorum. [0-9]+ of [2-9] up')
-        - works.stdout is search('Version of .* 1[.][012][.]') or 'Version of' not in works.stdout
+        - works.stdout is search('Feature level. [1-9][^0-9]|Version of .* 1[.][0-3][.]') or 'Version of' not in works.stdout
 
     - ansible.builtin.include_tasks: tasks/node.yml
       when: works.rc != 0

@@ -25,19 +25,21 @@ final class PackageUpgradeCheckTest {
     /** @param members the versions that the node reports, where "none" is a member without one; null if it does not answer */
     @ParameterizedTest
     @CsvSource({
-        "1.3.0-1, 1.3.0 1.4.0 none, true, false",
-        "1.2.0-1, 1.2.0 1.2.0 1.2.0, true, true",
-        "1.3.0-1, 1.3.0 1.3.0 1.1.0, true, true",
-        "0.1.0~SNAPSHOT, none none none, true, true",
-        "1.2.0-1, 1.2.0, true, false",
-        "1.2.0-1, , false, false",
-        "1.2.0-1, , true, true",
-        "1.3.0-1, , true, false"
+        "1.4.0-1, 1.4.0 1.5.0 none, 10, true, false",
+        "1.4.0-1, 1.4.0 1.4.0 none, 9, true, true",
+        "1.4.0-1, 1.4.0 1.4.0 1.3.0, 9, true, true",
+        "1.4.0-1, 1.4.0 1.4.0 1.4.0, null, true, false",
+        "1.3.0-1, 1.3.0 1.3.0 1.3.0, null, true, true",
+        "0.1.0~SNAPSHOT, none none none, null, true, true",
+        "1.3.0-1, 1.3.0, 9, true, false",
+        "1.3.0-1, , , false, false",
+        "1.3.0-1, , , true, true",
+        "1.4.0-1, , , true, false"
     })
-    void refusesOnlyWhileAnOlderClusterRuns(String installed, String members, boolean isActive, boolean isRefused)
-            throws Exception {
+    void refusesOnlyWhileAnOlderClusterRuns(
+            String installed, String members, String level, boolean isActive, boolean isRefused) throws Exception {
         Programs.need("dpkg");
-        program("xmpp", members == null ? "exit 1" : "echo '" + status(members) + "'");
+        program("xmpp", members == null ? "exit 1" : "echo '" + status(members, level) + "'");
         program("systemctl", "exit " + (isActive ? 0 : 3));
 
         Shell.Result result = Shell.tryRun(
@@ -49,13 +51,17 @@ final class PackageUpgradeCheckTest {
                 installed);
 
         assertEquals(isRefused ? 1 : 0, result.exit(), result.text());
+        assertEquals(isRefused, result.text().contains("needs feature level 10"), result.text());
         assertEquals(isRefused, result.text().contains("\"systemctl stop trestle\" on all nodes"), result.text());
     }
 
-    private static String status(String members) {
+    private static String status(String members, String level) {
         return Arrays.stream(members.split(" "))
                 .map(version -> "{\"id\":\"a1\"" + (version.equals("none") ? "}" : ",\"version\":\"" + version + "\"}"))
-                .collect(Collectors.joining(",", "{\"self\":\"a1\",\"peers\":[", "]}"));
+                .collect(Collectors.joining(
+                        ",",
+                        "{\"self\":\"a1\",\"peers\":[",
+                        "],\"featureLevel\":" + level + ",\"supportedFeatureLevel\":10}"));
     }
 
     private void program(String name, String script) throws IOException {

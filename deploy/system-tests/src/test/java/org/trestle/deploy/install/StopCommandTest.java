@@ -39,8 +39,6 @@ final class StopCommandTest {
             7 poweroff.target start   waiting | member  | restart-slot take --stop, drain --wait 60s
             7 trestle.service restart running | witness | restart-slot take --unconditional
             7 trestle.service restart running | alone   | ''
-            7 reboot.target   start   waiting | 1.3.0   | restart-slot take --force --wait 5m, drain --wait 60s
-            7 poweroff.target start   waiting | 1.3.0   | restart-slot take --stop --wait 90s, drain --wait 60s
             """)
     void takesTheSlotBeforeItDrains(String job, String node, String expected) throws Exception {
         stub("systemctl", "echo '" + job + "'");
@@ -85,10 +83,7 @@ final class StopCommandTest {
         stub("xmpp", "echo '" + status.replace('\'', '"') + "'");
         stub("trestle", """
                 shift
-                case $* in
-                  *--help) echo 'node restart-slot take [--force] %s' ;;
-                  *) echo "$*" >>'%s'; [ "$1" = drain ] || %s ;;
-                esac""".formatted(kind.equals("1.3.0") ? "" : "[--unconditional]", calls, getsItsTurn));
+                echo "$*" >>'%s'; [ "$1" = drain ] || %s""".formatted(calls, getsItsTurn));
     }
 
     private void stub(String name, String text) throws IOException {

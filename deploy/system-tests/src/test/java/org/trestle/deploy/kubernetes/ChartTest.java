@@ -169,31 +169,37 @@ final class ChartTest {
 
     @Test
     void refusesToReplaceThePodsOfAReleaseBeforeThePreviousOneWhileTheyRun() throws Exception {
-        assertUpgradeIsRefused("1.2.0", "trestle:own", 3, 3);
-        assertUpgradeIsRefused("1.3.0", "trestle:1.2.0", 3, 3);
-        assertUpgradeIsRefused("", "trestle:own", 0, 2);
+        assertUpgradeIsRefused("1.3.0", "trestle:own", 3, "replicas: 3");
+        assertUpgradeIsRefused("1.4.0", "trestle:1.3.0", 3, "replicas: 3");
+        assertUpgradeIsRefused("", "trestle:own", 0, "replicas: 2");
 
-        renderUpgrade("1.3.0", "trestle:1.3.0", 3, 3);
-        renderUpgrade("1.2.0", "trestle:1.2.0", 0, 0);
-        renderUpgrade("1.2.0", "trestle:1.2.0", 1, 1);
+        renderUpgrade("1.4.0", "trestle:1.4.0", 3, "replicas: 3, currentRevision: b, updateRevision: b");
+        renderUpgrade("1.3.0", "trestle:1.3.0", 0, "");
+        renderUpgrade("1.3.0", "trestle:1.3.0", 1, "replicas: 1");
     }
 
-    private void assertUpgradeIsRefused(String chart, String image, int replicas, int pods) {
-        String refusal = assertThrows(IOException.class, () -> renderUpgrade(chart, image, replicas, pods))
+    @Test
+    void refusesToFollowAnUnfinishedRolloutOfThePreviousRelease() throws Exception {
+        String unfinished = "replicas: 3, currentRevision: a, updateRevision: b";
+        assertUpgradeIsRefused("1.4.0", "trestle:1.4.0", 3, unfinished);
+
+        renderUpgrade("1.5.0", "trestle:1.5.0", 3, unfinished);
+    }
+
+    private void assertUpgradeIsRefused(String chart, String image, int replicas, String status) {
+        String refusal = assertThrows(IOException.class, () -> renderUpgrade(chart, image, replicas, status))
                 .getMessage();
+        assertTrue(refusal.contains("needs feature level 10"), refusal);
         assertTrue(refusal.contains("kubectl scale statefulset calls --namespace conferencing --replicas=0"), refusal);
     }
 
     /** Helm finds an installed StatefulSet only in a real Kubernetes, so another template passes one to the check. */
-    private void renderUpgrade(String chart, String image, int replicas, int pods) throws Exception {
-        String installed = """
+    private void renderUpgrade(String chart, String image, int replicas, String status) throws Exception {
+        String installed =
+                """
                 {metadata: {name: calls, namespace: conferencing, labels: {%s}}, status: {%s},
                  spec: {replicas: %d, template: {spec: {containers: [{image: "%s"}]}}}}
-                """.formatted(
-                        chart.isEmpty() ? "" : "app.kubernetes.io/version: " + chart,
-                        pods == 0 ? "" : "replicas: " + pods,
-                        replicas,
-                        image);
+                """.formatted(chart.isEmpty() ? "" : "app.kubernetes.io/version: " + chart, status, replicas, image);
         Files.writeString(folder.resolve("chart/installed"), installed);
         Files.writeString(
                 folder.resolve("chart/templates/installed.yaml"),
