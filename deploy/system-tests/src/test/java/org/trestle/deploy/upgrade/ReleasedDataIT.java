@@ -176,6 +176,52 @@ final class ReleasedDataIT {
         hasTheSettingsOfLevelFour(nodes.get(2));
     }
 
+    /** The third member has never run 1.4.0, so the others stay at level 9. */
+    @Test
+    @Tag("release")
+    void aRunningClusterAtFeatureLevelNineIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
+        unpackCluster("data-ecafed2a.tar.gz");
+        List<NodeProcess> running = List.copyOf(nodes.subList(0, 2));
+        NodeProcess first = running.get(0);
+        Path earlier = ReleasedBuild.V1_4_0.distribution();
+        running.forEach(node -> node.useDistribution(earlier));
+        start(running);
+
+        NodeProcess newcomer =
+                new NodeProcess(directory.resolve("node4"), "node4", "127.0.0.4", BASE, List.of()).withCheapJava();
+        nodes.add(newcomer);
+        newcomer.start();
+        newcomer.awaitConsole();
+        String join =
+                first.command("xmpp", "cluster", "invite").replaceAll("(?s).*?(xmpp cluster join \\S+ \\S+).*", "$1");
+        String refusal = assertThrows(AssertionError.class, () -> newcomer.command(join.split(" ")))
+                .getMessage();
+        assertContains(refusal, "needs feature level 10");
+        assertContains(refusal, "this node runs stand-alone as before");
+        assertOutputContains(first, "xmpp cluster status", "2 of 3 up");
+        newcomer.kill();
+
+        first.stop();
+        String files = checksums(first);
+        first.useDistribution(NodeProcess.DISTRIBUTION);
+        first.start();
+        first.awaitLogged(
+                "needs feature level 10, but an earlier release runs below that level on node2", Await.TIMEOUT);
+        first.kill();
+        assertEquals(files, checksums(first));
+
+        running.get(1).stop();
+        running.get(1).useDistribution(NodeProcess.DISTRIBUTION);
+        start(running);
+        assertOutputContains(first, "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
+        hasTheSettingsOfLevelNine(first);
+    }
+
+    private static String checksums(NodeProcess node) throws Exception {
+        String script = "find \"$0\" -type f ! -name lock -exec sha256sum {} + | sort";
+        return Shell.run("sh", "-c", script, node.directory().toString());
+    }
+
     @Test
     void theBackupOfFeatureLevelFourIsRestored() throws Exception {
         NodeProcess node = restore("data-f69d8dc0.tar.gz");

@@ -210,8 +210,8 @@ final class UpgradeIT {
     }
 
     @Test
-    void aReleaseOfALowerLevelNeitherJoinsNorReturnsToAnUpgradedCluster() throws Exception {
-        Path earlier = ReleasedBuild.V1_3_0.distribution();
+    void theLastReleaseNeitherJoinsNorReturnsToAnUpgradedCluster() throws Exception {
+        Path earlier = ReleasedBuild.LAST.distribution();
         form(NodeProcess.DISTRIBUTION);
         NodeProcess member = cluster.node(3);
         member.stop();
@@ -221,7 +221,7 @@ final class UpgradeIT {
 
         member.useDistribution(earlier);
         member.start();
-        member.awaitLogged("is not a member list in this version's format", Await.TIMEOUT);
+        member.awaitLogged("has reached feature level " + Cluster.CURRENT_LEVEL, Await.TIMEOUT);
         member.kill();
 
         oldImage.useDistribution(earlier);
@@ -240,9 +240,7 @@ final class UpgradeIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
-            names = {"V1_3_0", "V1_4_0"})
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_4_0")
     void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes(ReleasedBuild release)
             throws Exception {
         if (release == ReleasedBuild.V0_1_0) {
@@ -252,8 +250,10 @@ final class UpgradeIT {
         }
 
         cluster.node(1).stop();
-        startUpgraded(cluster.node(1));
-        cluster.node(1).awaitLogged("stop all nodes, then start them all with one release", Await.TIMEOUT);
+        cluster.node(1).useDistribution(NodeProcess.DISTRIBUTION);
+        cluster.node(1).start();
+        cluster.node(1).awaitLogged("a rolling upgrade to this release needs feature level 10", Await.TIMEOUT);
+        cluster.node(1).kill();
         // The older majority still commits changes and delivers messages.
         cluster.leader();
         cluster.addUser("frank", "frank");
@@ -262,7 +262,6 @@ final class UpgradeIT {
             frank.message("erin@" + ProcessCluster.DOMAIN, "during the refusal");
             erin.awaitBody("during the refusal");
         }
-        assertEquals("NO QUORUM", cluster.node(1).state());
 
         upgradeAllAtOnce();
         awaitVersions(cluster.node(3), release);
