@@ -23,6 +23,7 @@ import org.trestle.deploy.simulation.runtime.StanzaCopies;
 import org.trestle.deploy.simulation.runtime.StanzaCopies.Copy;
 import org.trestle.deploy.simulation.runtime.StanzaCopies.Way;
 import org.trestle.deploy.simulation.workload.SecondDevice;
+import org.trestle.deploy.simulation.workload.SlowRecipientWorkload;
 import org.trestle.deploy.simulation.workload.Workload;
 
 /**
@@ -36,6 +37,14 @@ final class Guarantee {
     private static final String FALSE_REFUSAL = "NoFalseRefusalRule";
     private static final String GIVEN_UP = "GivenUpRule";
     private static final String UNKNOWN_OUTCOME = "may-or-may-not";
+    private static final Set<String> CONNECTORS = Set.of(Workload.CONNECTOR, SlowRecipientWorkload.CONNECTOR_GATEWAY);
+
+    /** These follow from a plain component's own connection, whoever is at the other end of the stanza's path. */
+    private static final Set<Excuse> OF_PLAIN_COMPONENT = Set.of(
+            Excuse.PLAIN_COMPONENT_LOSS,
+            Excuse.PLAIN_COMPONENT_DUPLICATE,
+            Excuse.PLAIN_COMPONENT_ORDER,
+            Excuse.PLAIN_COMPONENT_ABSENT);
 
     /** A numbered stanza, and the event in which it was sent. */
     private record Stanza(String sender, String recipient, String number, HistoryEvent send) {
@@ -60,8 +69,11 @@ final class Guarantee {
     private final Map<String, Stanza> stanzas = new HashMap<>();
     private final Map<String, HistoryEvent> firstArrivals = new HashMap<>();
     private final Map<String, HistoryEvent> acknowledgements = new HashMap<>();
+    private final @Nullable SlowRecipientWorkload slow;
 
-    Guarantee(List<HistoryEvent> events, SimCluster cluster, StanzaCopies copies, List<Faults.Outage> outages) {
+    /** @param slow null unless the run has a slow recipient */
+    Guarantee(List<HistoryEvent> events, SimCluster cluster, StanzaCopies copies, List<Faults.Outage> outages, @Nullable SlowRecipientWorkload slow) {
+        this.slow = slow;
         this.events = events;
         this.incidents = new Incidents(events, cluster, outages);
         this.copies = copies;
@@ -90,10 +102,11 @@ final class Guarantee {
         for (HistoryEvent event : events) {
             if (event.type() == EventType.RETURNED) {
                 HistoryEvent arrival = firstArrivals.get(event.argument(1));
-                findings.add(
-                        arrival == null
-                                ? new Finding(BOUNCE, "returned although both peers were there", List.of(event))
-                                : new Finding(FALSE_REFUSAL, "both refused and delivered", List.of(arrival, event)));
+                if (arrival != null) {
+                    findings.add(new Finding(FALSE_REFUSAL, "both refused and delivered", List.of(arrival, event)));
+                } else if (!isBeyondBound(event)) {
+                    findings.add(new Finding(BOUNCE, "returned although both peers were there", List.of(event)));
+                }
             }
         }
         givenUp.stream()
@@ -109,6 +122,13 @@ final class Guarantee {
                 excuses.accept(excuse);
             }
         }
+    }
+
+    /** Returns whether the error is the one that the server must return, because the run has sent too much to that recipient. */
+    private boolean isBeyondBound(HistoryEvent error) {
+        return slow != null
+                && error.argument(0).equals(slow.recipientBeyondBound())
+                && error.argument(2).startsWith("resource-constraint");
     }
 
     /** Checks that a second device has got each chat message of its account once, and those of one sender and path in order. */
@@ -201,8 +221,9 @@ final class Guarantee {
         boolean isOfLog =
                 excuse == Excuse.ORDER_BETWEEN_PATHS || (excuse == Excuse.FAILED_COMMIT && stanza.isArchived());
         boolean concernsConnector =
-                stanza.recipient.equals(Workload.CONNECTOR) || (stanza.sender.equals(Workload.CONNECTOR) && !isOfLog);
-        return concernsConnector && !mayExcuseConnector(concerned) ? null : excuse;
+                CONNECTORS.contains(stanza.recipient) || (CONNECTORS.contains(stanza.sender) && !isOfLog);
+        boolean isOfPlainComponent = excuse != null && OF_PLAIN_COMPONENT.contains(excuse);
+        return concernsConnector && !isOfPlainComponent && !mayExcuseConnector(concerned) ? null : excuse;
     }
 
     /** Returns whether a stanza met two faults at once, or a peer's new login. A needless login is a violation by itself. */
@@ -331,7 +352,8 @@ final class Guarantee {
                         && copies.of(late.number, Way.WRITTEN).size() > 1)) {
             return Excuse.PLAIN_COMPONENT_ORDER;
         }
-        if (incidents.loginsAfter(late.sender, late.micros()).anyMatch(login -> login.line() < arrival.line())) {
+        if (incidents.loginsAfter(late.sender, late.micros()).anyMatch(login -> login.line() < arrival.line())
+                && !areOwedByOneSession(late, early)) {
             return Excuse.NEW_SESSION_OF_SENDER;
         }
         if (arrival.type() == EventType.GETS_LATE && incidents.logsInAround(late.recipient, late.micros())) {
@@ -362,6 +384,15 @@ final class Guarantee {
         return when(
                 late.recipient.equals(Workload.REMOTE_USER) && hasCopyInDoubleFailure(late),
                 Excuse.DOUBLE_FAILURE_REPEAT);
+    }
+
+    /** The end of a session does not excuse a change of order among its acknowledged stanzas for a slow recipient. */
+    private boolean areOwedByOneSession(Stanza late, Stanza early) {
+        HistoryEvent acknowledgement = acknowledgements.get(early.number);
+        return slow != null
+                && late.recipient.equals(slow.recipient().name())
+                && acknowledgement != null
+                && !isBetween(late.sender, EventType.BINDS, late.send, acknowledgement);
     }
 
     private @Nullable Excuse forBounce(Stanza stanza, String error) {

@@ -2,6 +2,7 @@ package org.trestle.deploy.simulation;
 
 import java.util.List;
 import org.trestle.deploy.simulation.Faults.Kind;
+import org.trestle.deploy.simulation.workload.SlowRecipient;
 
 /** What a seed concentrates on. Some combinations of faults and traffic would otherwise be rare. */
 enum Theme {
@@ -48,12 +49,20 @@ enum Theme {
             Kind.QUORUM_LOSS,
             Kind.STUCK_THREAD),
     /** Clients move again and again while their stanzas are in flight, and so do their recipients and second devices. Single commits fail. */
-    MOVING_SENDERS(Kind.OF_ONE_NODE);
+    MOVING_SENDERS(Kind.OF_ONE_NODE),
+    /** One recipient is slow, stopped or absent. {@link SlowRecipientEpisode} chooses the faults. */
+    SLOW_RECIPIENT;
 
     static final int PERIOD = 16;
 
     /** {@link #SLEEPING_DEVICES} has few variants, and gets only one seed in this many. */
     static final int LONG_PERIOD = 64 * PERIOD;
+
+    /** {@link #SLOW_RECIPIENT} takes one seed in this many, from each other theme in turn. */
+    static final int SHORT_PERIOD = PERIOD / 2;
+
+    /** This offset leaves every other theme one of the first 32 seeds. */
+    private static final int FIRST_SLOW_SEED = 5;
 
     private final List<Kind> firstFaults;
 
@@ -65,10 +74,13 @@ enum Theme {
         this.firstFaults = firstFaults;
     }
 
-    /** Each other special theme gets one seed in {@value #PERIOD}, but the two with long faults share theirs. */
+    /** Each other special theme gets one of the remaining seeds in {@value #PERIOD}, but the two with long faults share theirs. */
     static Theme of(long seed) {
         if (Math.floorMod(seed, LONG_PERIOD) == LONG_PERIOD - 1) {
             return SLEEPING_DEVICES;
+        }
+        if (Math.floorMod(seed + Math.floorDiv(seed, PERIOD), SHORT_PERIOD) == FIRST_SLOW_SEED) {
+            return SLOW_RECIPIENT;
         }
         if (Math.floorMod(seed, PERIOD) == PERIOD - 2) {
             return Math.floorMod(seed, 2 * PERIOD) < PERIOD ? STUCK_THREAD : LONG_OUTAGE;
@@ -76,12 +88,18 @@ enum Theme {
         return Math.floorMod(seed, PERIOD) == PERIOD - 1 ? MOVING_SENDERS : values()[Math.floorMod(seed, PERIOD)];
     }
 
+    /** Returns the recipient of a seed of {@link #SLOW_RECIPIENT}. */
+    static SlowRecipient.Kind slowRecipientOf(long seed) {
+        SlowRecipient.Kind[] kinds = SlowRecipient.Kind.values();
+        return kinds[Math.floorMod(Math.floorDiv(seed, SHORT_PERIOD), kinds.length)];
+    }
+
     /** Returns the percentage of the seeds whose cluster has two sites and a witness. */
     int sitesPercent() {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
             case INTERRUPTED_MOVE, HALF_BROKEN_LINK -> 40;
-            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE, MOVING_SENDERS ->
+            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE, MOVING_SENDERS, SLOW_RECIPIENT ->
                 15;
             default -> 0;
         };

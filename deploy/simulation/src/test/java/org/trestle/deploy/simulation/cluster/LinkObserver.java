@@ -1,7 +1,9 @@
 package org.trestle.deploy.simulation.cluster;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,6 +19,7 @@ public final class LinkObserver {
     private final Set<String> sent = new HashSet<>();
     private final Set<String> repeatedOnNewStream = new HashSet<>();
     private final Set<String> reversed = new HashSet<>();
+    private final Map<String, Runnable> awaited = new HashMap<>();
 
     LinkObserver(World world) {
         this.world = world;
@@ -25,12 +28,33 @@ public final class LinkObserver {
     /** Observes a connection, given the end of the node that opens it. */
     void observe(SimSocket socket, String initiator, String acceptor) {
         boolean[] isResumed = {false};
-        socket.observe(bytes -> record(read(bytes, initiator + " > " + acceptor), isResumed[0], false));
+        LinkAckCounter forward = new LinkAckCounter(this::acknowledged);
+        LinkAckCounter reverse = new LinkAckCounter(this::acknowledged);
+        socket.observe(bytes -> {
+            String xml = read(bytes, initiator + " > " + acceptor);
+            record(xml, isResumed[0], false);
+            forward.sent(xml);
+            reverse.answered(xml);
+        });
         socket.peer().observe(bytes -> {
             String xml = read(bytes, initiator + " < " + acceptor);
             isResumed[0] |= xml.contains("<resumed ");
             record(xml, false, true);
+            reverse.sent(xml);
+            forward.answered(xml);
         });
+    }
+
+    /** Runs a task when a server acknowledges the stanza with this ID to the other one. */
+    public void whenAcknowledged(String id, Runnable task) {
+        awaited.put(id, task);
+    }
+
+    private void acknowledged(String id) {
+        Runnable task = awaited.remove(id);
+        if (task != null) {
+            task.run();
+        }
     }
 
     private String read(byte[] bytes, String direction) {

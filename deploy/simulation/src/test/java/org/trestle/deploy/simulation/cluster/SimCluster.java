@@ -20,6 +20,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Binding;
@@ -69,6 +70,7 @@ public final class SimCluster implements RemoteServerDialer {
     private final Map<Long, Move> moves = new TreeMap<>();
     private final Map<String, Suspension> suspensions = new TreeMap<>();
     private final Set<Long> withdrawnVersions = new HashSet<>();
+    private final List<SimSocket> acceptedServerSockets = new ArrayList<>();
     private Consumer<SimNode> withdrawalListener = node -> {};
     private Consumer<SimNode> moveListener = node -> {};
     private LinkObserver links;
@@ -131,10 +133,7 @@ public final class SimCluster implements RemoteServerDialer {
             List<CompletionStage<?>> changes = new ArrayList<>();
             changes.add(new ClusterKey(tables, new SecureRandom()).ensure());
             users.forEach(user -> changes.add(first.accounts().add(user + "@" + domain, "password", false)));
-            changes.add(
-                    isGateway
-                            ? first.callBridges().gateways().add(bridge, Secret.of(secret))
-                            : first.callBridges().addSecret(bridge, Secret.of(secret)));
+            changes.add(commitComponent(bridge, secret, isGateway));
             if (remote != this) {
                 FederationStore federation = new FederationStore(tables);
                 DomainRule.Route route = new DomainRule.Route(remote.domain, 5269, true);
@@ -145,6 +144,20 @@ public final class SimCluster implements RemoteServerDialer {
                     changes.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
         });
         fabric.delayBetweenSites(layout.siteDelay());
+    }
+
+    /** Creates a further component. Advances the time until that is done. */
+    public void addComponent(String name, String secret, boolean isGateway) {
+        await(nodes.get(0), () -> commitComponent(name, secret, isGateway));
+        long index = nodes.get(0).member().directory().appliedIndex();
+        await("all nodes know " + name, () -> nodes.stream().allMatch(node -> node.member().directory().appliedIndex() >= index));
+    }
+
+    private CompletionStage<?> commitComponent(String name, String secret, boolean isGateway) {
+        SimNode first = nodes.get(0);
+        return isGateway
+                ? first.callBridges().gateways().add(name, Secret.of(secret))
+                : first.callBridges().addSecret(name, Secret.of(secret));
     }
 
     private void await(SimNode node, Supplier<CompletionStage<?>> step) {
@@ -224,6 +237,22 @@ public final class SimCluster implements RemoteServerDialer {
         return List.copyOf(suspensions.values());
     }
 
+    /** Returns the standby on which a user's session waits, or null if it has not been suspended or has moved since. */
+    public @Nullable String waitingOn(String user) {
+        return suspensions.values().stream()
+                .filter(waiting -> waiting.user.equals(user))
+                .filter(waiting ->
+                        moves.values().stream().noneMatch(move -> move.user.equals(user) && move.micros > waiting.micros))
+                .map(Suspension::standby)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns this cluster's ends of the connections that the other server has opened. */
+    public List<SimSocket> acceptedServerSockets() {
+        return List.copyOf(acceptedServerSockets);
+    }
+
     public List<Move> moves() {
         return List.copyOf(moves.values());
     }
@@ -291,6 +320,7 @@ public final class SimCluster implements RemoteServerDialer {
         remote.nodes.stream()
                 .filter(each -> each.host() == ((SimLoop) loop).host())
                 .forEach(each -> each.own(socket));
+        acceptedServerSockets.add(socket.peer());
         links.observe(socket, ((SimLoop) loop).host().name(), node.toString());
         SimChannel channel = new SimChannel(socket);
         channel.config().setAutoRead(false);

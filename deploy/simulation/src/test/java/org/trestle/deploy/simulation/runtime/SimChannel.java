@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/** A netty channel on a {@link SimSocket}. Its socket buffer is unlimited. */
+/** A netty channel on a {@link SimSocket}. A write completes when the socket's send buffer has taken it. */
 public final class SimChannel extends AbstractChannel implements SimSocket.Reader {
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
     private static final byte[] END = new byte[0];
@@ -45,6 +45,7 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     private final InetSocketAddress address;
     private final Queue<byte[]> input = new ArrayDeque<>();
     private boolean open = true;
+    private boolean awaitsRoom;
 
     /** When the peer has closed, netty's epoll transport reads the rest of the input even if reading is paused. */
     private boolean hasPeerClosed;
@@ -72,6 +73,27 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     }
 
     @Override
+    public boolean consumesLater() {
+        return true;
+    }
+
+    @Override
+    public void writable() {
+        if (awaitsRoom && open) {
+            ((SimLoop) eventLoop()).receive(this::continueWriting);
+        }
+    }
+
+    private void continueWriting() {
+        if (isRegistered() && eventLoop().inEventLoop()) {
+            awaitsRoom = false;
+            ((SimUnsafe) unsafe()).writeFlushed();
+        } else {
+            World.current().after(1, 1, this::writable); // The channel is moving to another event loop.
+        }
+    }
+
+    @Override
     protected void doBeginRead() {
         if (isRegistered() && !input.isEmpty()) {
             ((SimLoop) eventLoop()).receive(this::readInput);
@@ -91,6 +113,7 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
                 return;
             }
             hasRead = true;
+            socket.consume(bytes.length);
             if (!isFenced) {
                 World.current()
                         .copies()
@@ -110,6 +133,10 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
     protected void doWrite(ChannelOutboundBuffer output) {
         for (Object next = output.current(); next != null; next = output.current()) {
             if (((ByteBuf) next).isReadable()) {
+                if (!socket.isWritable()) {
+                    awaitsRoom = true;
+                    return;
+                }
                 byte[] bytes = ByteBufUtil.getBytes((ByteBuf) next);
                 String text = new String(bytes, StandardCharsets.ISO_8859_1);
                 isFenced |= text.endsWith("</stream:stream>")
@@ -138,12 +165,19 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
 
     @Override
     protected AbstractUnsafe newUnsafe() {
-        return new AbstractUnsafe() {
-            @Override
-            public void connect(SocketAddress remote, SocketAddress local, ChannelPromise promise) {
-                promise.setFailure(new UnsupportedOperationException("the channel is connected already"));
-            }
-        };
+        return new SimUnsafe();
+    }
+
+    private final class SimUnsafe extends AbstractUnsafe {
+        @Override
+        public void connect(SocketAddress remote, SocketAddress local, ChannelPromise promise) {
+            promise.setFailure(new UnsupportedOperationException("the channel is connected already"));
+        }
+
+        /** Continues with the output that was flushed before, and leaves the rest in the queue. */
+        void writeFlushed() {
+            flush0();
+        }
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.SimTimers;
@@ -22,6 +23,11 @@ import org.trestle.base.time.SimTimers;
  * find the current run through {@link #current}, so one class loader runs one seed at a time.
  */
 public final class World implements AutoCloseable {
+    /** The character that makes a stanza large. The trace abbreviates its runs. */
+    public static final String PADDING = "~";
+
+    private static final Pattern PADDING_RUN = Pattern.compile(PADDING + "{64,}");
+
     private static World current = new World(0, null, "");
 
     private final SimTimers timers = new SimTimers();
@@ -36,6 +42,7 @@ public final class World implements AutoCloseable {
     private @Nullable SimLoop loop;
     private int identities;
     private int loopsPerHost = 2;
+    private long socketBufferBytes = Long.MAX_VALUE;
 
     private World(long seed, @Nullable Consumer<String> trace, String defect) {
         this.random = new SplittableRandom(seed);
@@ -64,6 +71,16 @@ public final class World implements AutoCloseable {
     /** Sets the number of event loops of every process. Must be called before the first one starts. */
     public void loopsPerHost(int count) {
         loopsPerHost = count;
+    }
+
+    /** Returns the size of a {@link SimSocket}'s send buffer, and of its receive buffer. They are unlimited by default. */
+    public long socketBufferBytes() {
+        return socketBufferBytes;
+    }
+
+    /** Sets the size of the buffers of all later sockets. */
+    public void socketBufferBytes(long bytes) {
+        socketBufferBytes = bytes;
     }
 
     /** Returns a directory that lasts until this run is closed. It is on a RAM disk if there is one. */
@@ -162,7 +179,8 @@ public final class World implements AutoCloseable {
 
     public void trace(Supplier<String> line) {
         if (trace != null) {
-            trace.accept(String.format(Locale.ROOT, "%10.6f %s", nanos() / 1e9, line.get()));
+            String text = PADDING_RUN.matcher(line.get()).replaceAll(run -> run.group().length() + PADDING);
+            trace.accept(String.format(Locale.ROOT, "%10.6f %s", nanos() / 1e9, text));
         }
     }
 

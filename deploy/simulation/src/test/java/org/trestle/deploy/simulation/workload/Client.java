@@ -38,15 +38,18 @@ final class Client extends StreamPeer {
     private final Runnable onResuming;
     private final Deque<Outgoing> unsent = new ArrayDeque<>();
     private final Deque<Outgoing> unacknowledged = new ArrayDeque<>();
+    private final AcknowledgementWaiters waiters = new AcknowledgementWaiters();
     private @Nullable String resumptionId;
     private boolean authenticated;
     private boolean counting;
     private boolean binding;
+    private boolean isBlocked;
     private String requestMicros = "";
     private long probeMicros;
     private int received;
     private int acknowledged;
     private @Nullable Consumer<Element> observer;
+    private int window = Integer.MAX_VALUE;
     private ResendHabit habit = ResendHabit.UNCHANGED;
 
     private Login login = new Login("phone", " resume='true'", true);
@@ -81,6 +84,11 @@ final class Client extends StreamPeer {
 
     void adopt(ResendHabit newHabit) {
         habit = newHabit;
+    }
+
+    /** Makes the client stop sending while this many stanzas are unacknowledged, as Smack does. */
+    void limitWindow(int stanzas) {
+        window = stanzas;
     }
 
     /** Passes the received stanzas to an observer. Their copies are then not recorded, because each one widens the excuses. */
@@ -167,6 +175,7 @@ final class Client extends StreamPeer {
             case "a" -> {
                 answered();
                 acknowledge(element);
+                flush();
             }
             case "r" -> confirm();
             case "message", "presence", "iq" -> stanza(element);
@@ -322,6 +331,15 @@ final class Client extends StreamPeer {
                 history.record(name, node(), EventType.ACKED, sent.to(), sent.number());
             }
         }
+        waiters.acknowledge(acknowledged);
+    }
+
+    @Override
+    void whenAcknowledged(Runnable task) {
+        waiters.add(acknowledged + unacknowledged.size() + unsent.size(), task);
+        if (online) {
+            probe();
+        }
     }
 
     private void answered() {
@@ -369,10 +387,17 @@ final class Client extends StreamPeer {
     }
 
     private void flush() {
-        while (online && !unsent.isEmpty() && !isStopped()) {
+        boolean wasBlocked = isBlocked;
+        int before = unsent.size();
+        while (online && !unsent.isEmpty() && !isStopped() && unacknowledged.size() < window) {
             unacknowledged.add(unsent.element());
             own.send(unsent.element().xml);
             write(unsent.remove().xml);
+        }
+        isBlocked = unacknowledged.size() >= window;
+        // The client asks for the acknowledgement that opens its window, also for stanzas that have had to wait.
+        if (unsent.size() < before && (isBlocked || wasBlocked)) {
+            probe();
         }
     }
 

@@ -22,8 +22,12 @@ final class Component extends StreamPeer {
     /** The server waits 10 s for a component, on a clock that may be fast and in steps of one second. */
     private static final long ABSENT_MILLIS = 8_500;
 
+    /** A component that gives up on a node before the node is fenced loses what that node still writes to it. */
+    static final long TIMEOUT_MILLIS = 4_500;
+
     private final Inbox inbox;
-    private long lastReadMillis;
+    private final String label;
+    private long lastServedMillis;
     private int connections;
     private int unansweredPings;
 
@@ -31,13 +35,19 @@ final class Component extends StreamPeer {
     private boolean hasSentHandshake;
 
     Component(World world, History history, SimCluster cluster, Inbox inbox) {
+        this(world, history, cluster, inbox, NAME);
+    }
+
+    /** @param label the first label of the component's domain */
+    Component(World world, History history, SimCluster cluster, Inbox inbox, String label) {
         super(world, history, cluster, NAME);
+        this.label = label;
         this.inbox = inbox;
     }
 
     @Override
     String address() {
-        return NAME + "." + cluster.domain();
+        return label + "." + cluster.domain();
     }
 
     @Override
@@ -47,17 +57,25 @@ final class Component extends StreamPeer {
 
     @Override
     void connected() {
-        write("<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='"
-                + address() + "'>");
+        write(streamHeader(address()));
+    }
+
+    static String streamHeader(String domain) {
+        return "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams' to='"
+                + domain + "'>";
     }
 
     @Override
     void header(StartTag header) {
+        write(handshake(header));
+        hasSentHandshake = true;
+    }
+
+    static String handshake(StartTag header) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-1")
                     .digest((header.attribute("id") + SECRET).getBytes(StandardCharsets.UTF_8));
-            write("<handshake>" + HexFormat.of().formatHex(digest) + "</handshake>");
-            hasSentHandshake = true;
+            return "<handshake>" + HexFormat.of().formatHex(digest) + "</handshake>";
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException(missing);
         }
@@ -65,10 +83,9 @@ final class Component extends StreamPeer {
 
     @Override
     void element(Element element) {
-        if (lastReadMillis != 0 && world.millis() - lastReadMillis > ABSENT_MILLIS) {
-            history.record(name, node(), EventType.LOSES, Workload.ABSENT);
+        if (!isReadingLimited() || !online) {
+            recordService();
         }
-        lastReadMillis = world.millis();
         if (element.name().equals("handshake")) {
             online = true;
             unansweredPings = 0;
@@ -82,6 +99,22 @@ final class Component extends StreamPeer {
             unansweredPings--;
         }
         inbox.receive(this, element);
+    }
+
+    private void recordService() {
+        if (lastServedMillis != 0 && world.millis() - lastServedMillis > ABSENT_MILLIS) {
+            history.record(name, node(), EventType.LOSES, Workload.ABSENT);
+        }
+        lastServedMillis = world.millis();
+    }
+
+    /** A component that does not read is not absent, and old input does not show that it is still served. */
+    @Override
+    void limitReading(int bytes) {
+        if (isServed() && node().isReady()) {
+            recordService();
+        }
+        super.limitReading(bytes);
     }
 
     /** The server answers a ping when it has handled the earlier stanzas. */
@@ -122,9 +155,8 @@ final class Component extends StreamPeer {
         hasSentHandshake = false;
     }
 
-    /** A component that gives up on a node before the node is fenced loses what that node still writes to it. */
     @Override
     long timeoutMillis() {
-        return 4_500;
+        return TIMEOUT_MILLIS;
     }
 }

@@ -4,9 +4,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
@@ -46,6 +48,15 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     private final SimDialer dialer;
     private final FailoverLink.Environment environment;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
+    private final String label;
+
+    /** What the bridge has written while the link was not writable. It waits in the local socket. */
+    private final Deque<Runnable> unread = new ArrayDeque<>();
+
+    /** The positions are the times at which the link has taken the stanzas. */
+    private final AcknowledgementWaiters waiters = new AcknowledgementWaiters();
+
+    private long allowanceBytes = Long.MAX_VALUE;
     private FailoverLink link;
     private SimDialer.Socket sessionSocket;
     private String requestMicros = "";
@@ -53,11 +64,18 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     /** @param room the room that the bridge stays in, or null */
     Connector(
             World world, History history, SimCluster cluster, Inbox inbox, boolean isComponent, @Nullable String room) {
-        super(world, history, cluster, Workload.CONNECTOR);
+        this(world, history, cluster, inbox, Workload.CONNECTOR, Component.NAME, isComponent, room);
+    }
+
+    /** @param label the first label of a component's domain */
+    private Connector(
+            World world, History history, SimCluster cluster, Inbox inbox, String name, String label, boolean isComponent, @Nullable String room) {
+        super(world, history, cluster, name);
+        this.label = label;
         this.room = room;
         this.inbox = inbox;
         this.isComponent = isComponent;
-        dialer = new SimDialer(world, cluster);
+        dialer = new SimDialer(world, cluster, name);
         List<NodeAddress> nodes = new ArrayList<>(dialer.addresses());
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
         KnownNodes known =
@@ -65,6 +83,12 @@ final class Connector extends Peer implements ClientLink.LoginListener {
         environment = new FailoverLink.Environment(world.timers(), dialer, known, GIVE_UP_AFTER, name);
         tokenizer.append(bytes("<stream:stream xmlns='jabber:client' xmlns:stream='" + Namespaces.STREAM + "'>"));
         tokenizer.next();
+    }
+
+    /** Returns the gateway that is a {@link SlowRecipient}. */
+    static Connector gateway(World world, History history, SimCluster cluster, Inbox inbox) {
+        return new Connector(
+                world, history, cluster, inbox, SlowRecipientWorkload.CONNECTOR_GATEWAY, SlowRecipient.GATEWAY_LABEL, true, null);
     }
 
     private static ByteBuf bytes(String xml) {
@@ -82,7 +106,7 @@ final class Connector extends Peer implements ClientLink.LoginListener {
 
     @Override
     String address() {
-        return isComponent ? Component.NAME + "." + cluster.domain() : name + "@" + cluster.domain() + "/phone";
+        return isComponent ? label + "." + cluster.domain() : name + "@" + cluster.domain() + "/phone";
     }
 
     @Override
@@ -93,6 +117,16 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     @Override
     SimNode anyNode() {
         return dialer.anyConnectedNode();
+    }
+
+    /** Returns the node to which the link sends, or any connected one while it has none. */
+    SimNode sendingNode() {
+        NodeAddress address = link.status().node();
+        return address == null ? anyNode() : dialer.nodeAt(address);
+    }
+
+    int failovers() {
+        return link.status().failovers();
     }
 
     @Override
@@ -150,13 +184,35 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     public void received(Stanza stanza) {
         ByteBuf xml = Unpooled.buffer();
         stanza.encode(xml);
+        allowanceBytes -= xml.readableBytes();
         inbox.receive(this, parse(xml).element());
+        if (allowanceBytes <= 0) {
+            link.reading(false);
+        }
+    }
+
+    @Override
+    void limitReading(int bytes) {
+        allowanceBytes = Math.min(allowanceBytes, 0) + bytes;
+        link.reading(allowanceBytes > 0);
+    }
+
+    @Override
+    void readFreely() {
+        allowanceBytes = Long.MAX_VALUE;
+        link.reading(true);
+    }
+
+    @Override
+    void stayAway(boolean on) {
+        dialer.cutOff(on);
     }
 
     /** A component's stream must never end. A client logs in again, which the history rules report. */
     @Override
     public void failed(StreamFailure failure) {
         online = false;
+        unread.clear();
         if (isComponent) {
             world.fail("the connector has closed the bridge's stream: " + failure);
         } else if (!isStopped()) {
@@ -168,8 +224,30 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     void send(String xml, History.@Nullable Sent sent) {
         history.acknowledgeAtOnce(sent);
         own.send(xml);
-        if (!link.send(stanza(xml))) {
-            world.fail("the connector's buffer is full");
+        unread.add(() -> {
+            if (!link.send(stanza(xml))) {
+                world.fail("the connector's buffer is full");
+            }
+        });
+        forward();
+    }
+
+    @Override
+    void whenAcknowledged(Runnable task) {
+        unread.add(() -> waiters.add(world.nanos(), task));
+        forward();
+    }
+
+    @Override
+    public void writable() {
+        long ageNanos = link.status().backlogAge().toNanos();
+        waiters.acknowledge(link.backlogBytes() == 0 ? world.nanos() : world.nanos() - ageNanos - 1);
+        forward();
+    }
+
+    private void forward() {
+        while (!unread.isEmpty() && link.isWritable()) {
+            unread.remove().run();
         }
     }
 

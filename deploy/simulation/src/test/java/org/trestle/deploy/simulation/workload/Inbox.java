@@ -27,6 +27,9 @@ final class Inbox {
                 ? stanza.child("body", stanza.namespace())
                 : stanza.child("act", "urn:example");
         boolean isError = type.equals("error");
+        if (!isError) {
+            peer.arrived(stanza.attribute("id"));
+        }
         History.Sent sent = history.find(isError ? stanza.attribute("id") : number == null ? null : number.text());
         if (sent != null && isError) {
             history.record(peer.name, peer.node(), EventType.RETURNED, sent.to(), sent.number(), reason(stanza));

@@ -46,8 +46,8 @@ final class OwnPresence {
         }
     }
 
-    boolean isInCall() {
-        return directed.stream().anyMatch(to -> to.startsWith(CALL));
+    boolean isInCallOf(Peer bridge) {
+        return directed.stream().anyMatch(to -> to.startsWith(CALL + bridge.address()));
     }
 
     private static String find(Pattern pattern, String xml) {

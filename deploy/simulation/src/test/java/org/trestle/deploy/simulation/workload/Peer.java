@@ -1,6 +1,8 @@
 package org.trestle.deploy.simulation.workload;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
@@ -21,6 +23,9 @@ abstract class Peer {
 
     /** The numbers of the IQ requests that this peer has answered. */
     final Set<String> answered = new HashSet<>();
+
+    /** The tasks that wait for a stanza, by its ID. */
+    private final Map<String, Runnable> awaited = new HashMap<>();
 
     boolean online;
     private int sessions;
@@ -88,6 +93,31 @@ abstract class Peer {
             send(xml, null);
         }
     }
+
+    /** Runs a task when the server has acknowledged all stanzas that the peer has sent so far. */
+    void whenAcknowledged(Runnable task) {
+        throw new UnsupportedOperationException(name + " gets no acknowledgements");
+    }
+
+    /** Runs a task when the peer receives the stanza with this ID, unless that is an error. */
+    final void onArrival(String id, Runnable task) {
+        awaited.put(id, task);
+    }
+
+    final void arrived(@Nullable String id) {
+        Runnable task = awaited.remove(id);
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    /** Lets the peer read about this much, and then nothing until the next call or {@link #readFreely}. */
+    abstract void limitReading(int bytes);
+
+    abstract void readFreely();
+
+    /** Breaks the peer's connections and keeps it offline, or lets it return. */
+    abstract void stayAway(boolean on);
 
     /** Returns whether the peer is online, and not merely unaware that its node has failed. */
     boolean isConnected() {

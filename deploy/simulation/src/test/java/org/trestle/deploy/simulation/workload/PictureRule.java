@@ -113,7 +113,7 @@ public final class PictureRule {
 
     private void checkCall(Peer bridge) {
         Set<String> ghosts = new TreeSet<>(bridge.picture.participants);
-        peers.stream().filter(peer -> peer.own.isInCall()).forEach(peer -> {
+        peers.stream().filter(peer -> peer.own.isInCallOf(bridge)).forEach(peer -> {
             // A join is directed presence, which may have been in the broken socket of a plain component.
             if (!ghosts.remove(peer.address()) && !(bridge instanceof Component plain && plain.hasReconnected())) {
                 violations.add(bridge.name + " lacks participant " + peer.address());

@@ -28,7 +28,7 @@ final class PresenceWorkload {
     private final List<Peer> peers;
     private final List<Client> regulars;
     private final List<Client> visitors = new ArrayList<>();
-    private final List<Client> furtherDevices = new ArrayList<>();
+    private final List<Peer> furtherDevices = new ArrayList<>();
     private final List<String> accounts;
     private final List<Runnable> changes = new ArrayList<>();
     private final @Nullable Peer component;
@@ -129,7 +129,7 @@ final class PresenceWorkload {
         }
     }
 
-    void addDevice(Client device) {
+    void addDevice(Peer device) {
         furtherDevices.add(device);
     }
 
@@ -194,7 +194,7 @@ final class PresenceWorkload {
     }
 
     private void changeCall(Client client) {
-        String type = client.own.isInCall() ? " type='unavailable'" : "";
+        String type = client.own.isInCallOf(component) ? " type='unavailable'" : "";
         client.send(
                 "<presence to='" + OwnPresence.CALL + component.address() + "/" + client.name + "'" + type + "/>",
                 null);

@@ -28,9 +28,17 @@ final class SimDialer implements NodeDialer {
     private final World world;
     private final SimCluster cluster;
     private final List<Socket> open = new ArrayList<>();
+    private final String name;
     private Socket lastRead;
+    private boolean isCutOff;
 
     SimDialer(World world, SimCluster cluster) {
+        this(world, cluster, Workload.CONNECTOR);
+    }
+
+    /** @param name the connector's name in the trace */
+    SimDialer(World world, SimCluster cluster, String name) {
+        this.name = name;
         this.world = world;
         this.cluster = cluster;
     }
@@ -43,11 +51,26 @@ final class SimDialer implements NodeDialer {
 
     @Override
     public NodeSocket connect(NodeAddress address, Port port, String domain, NodeSocket.Listener listener) {
-        SimNode node = cluster.nodes().get(addresses().indexOf(new NodeAddress(address.host(), PORT)));
-        Socket socket = new Socket(node, port, listener);
+        Socket socket = new Socket(nodeAt(address), port, listener);
         open.add(socket);
-        world.after(0, 1, () -> socket.ifOpen(listener::connected));
+        if (isCutOff) {
+            socket.silence();
+        } else {
+            world.after(0, 1, () -> socket.ifOpen(listener::connected));
+        }
         return socket;
+    }
+
+    SimNode nodeAt(NodeAddress address) {
+        return cluster.nodes().get(addresses().indexOf(new NodeAddress(address.host(), PORT)));
+    }
+
+    /** While this is on, all connections are silent for good, including the new ones. */
+    void cutOff(boolean on) {
+        isCutOff = on;
+        if (on) {
+            open.forEach(Socket::silence);
+        }
     }
 
     /** Returns the socket whose input is being handled, or was handled last. */
@@ -75,8 +98,7 @@ final class SimDialer implements NodeDialer {
                 socket.wire.close();
                 socket.closed();
             } else {
-                socket.wire.vanish();
-                socket.isSilenced = true;
+                socket.silence();
             }
         }
     }
@@ -88,6 +110,7 @@ final class SimDialer implements NodeDialer {
         private final NodeSocket.Listener listener;
         private final Deque<String> plaintextAnswers = new ArrayDeque<>();
         private boolean isSilenced;
+        private boolean isPaused;
 
         private Socket(SimNode node, Port port, NodeSocket.Listener listener) {
             this.node = node;
@@ -99,6 +122,11 @@ final class SimDialer implements NodeDialer {
             if (port == Port.CLIENT) {
                 plaintextAnswers.addAll(STARTTLS_ANSWERS);
             }
+        }
+
+        private void silence() {
+            wire.vanish();
+            isSilenced = true;
         }
 
         boolean isAlive() {
@@ -114,7 +142,7 @@ final class SimDialer implements NodeDialer {
         private void trace(String direction, byte[] bytes) {
             if (bytes.length > 1) {
                 world.trace(() ->
-                        "  " + Workload.CONNECTOR + direction + node + " " + new String(bytes, StandardCharsets.UTF_8));
+                        "  " + name + direction + node + " " + new String(bytes, StandardCharsets.UTF_8));
             }
         }
 
@@ -136,6 +164,10 @@ final class SimDialer implements NodeDialer {
             if (answer == null) {
                 trace(" > ", bytes);
                 wire.write(bytes);
+                if (isPaused && wire.peer().resets()) {
+                    // After a reset, netty's epoll transport reads the rest of the input even if reading is paused.
+                    world.after(0, 1, wire::readFreely);
+                }
             } else {
                 byte[] input = answer.getBytes(StandardCharsets.UTF_8);
                 world.after(0, 1, () -> ifOpen(() -> listener.received(Unpooled.wrappedBuffer(input))));
@@ -152,8 +184,15 @@ final class SimDialer implements NodeDialer {
 
         @Override
         public void reading(boolean on) {
-            if (!on) {
-                throw new UnsupportedOperationException("the simulated program always reads");
+            isPaused = !on;
+            if (isPaused) {
+                wire.limitReading(0);
+            } else {
+                world.after(0, 0, () -> {
+                    if (!isPaused) {
+                        wire.readFreely();
+                    }
+                });
             }
         }
 

@@ -29,6 +29,9 @@ abstract class StreamPeer extends Peer {
     private int offlineMillis;
 
     private boolean hasLoggedOut;
+    private boolean isAway;
+    private boolean isReadingLimited;
+    private boolean isTimeoutSuspended;
 
     StreamPeer(World world, History history, SimCluster cluster, String name) {
         super(world, history, cluster, name);
@@ -72,7 +75,7 @@ abstract class StreamPeer extends Peer {
     }
 
     private void connect() {
-        if (!hasLoggedOut) {
+        if (!hasLoggedOut && !isAway && socket == null) {
             connectTo(world.any(cluster.nodes()));
         }
     }
@@ -123,6 +126,9 @@ abstract class StreamPeer extends Peer {
             if (isStopped() && online && !wasOnline) {
                 stop();
             }
+            if (isReadingLimited && online && !wasOnline) {
+                limitReading(0);
+            }
         } else if (token instanceof Token.Violation violation) {
             world.fail(name + " received malformed XML: " + violation);
         } else {
@@ -152,6 +158,9 @@ abstract class StreamPeer extends Peer {
         if (hasLoggedOut) {
             return;
         }
+        if (isTimeoutSuspended || (isReadingLimited && isServed())) {
+            waitingSinceMillis = -1;
+        }
         if (socket != null && waitingSinceMillis >= 0 && world.millis() - waitingSinceMillis > timeoutMillis()) {
             disconnect("timeout", world.chance(50));
         } else if (online && !isStopped() && waitingSinceMillis < 0) {
@@ -162,6 +171,49 @@ abstract class StreamPeer extends Peer {
 
     long timeoutMillis() {
         return timeoutMillis;
+    }
+
+    /** While this is on, the peer does not give up a silent connection. */
+    final void suspendTimeout(boolean on) {
+        isTimeoutSuspended = on;
+    }
+
+    /** The peer reads the rest of a connection that has broken, so it notices that as early as any other peer. */
+    @Override
+    void limitReading(int bytes) {
+        isReadingLimited = true;
+        if (isServed()) {
+            socket.limitReading(bytes);
+        } else if (socket != null) {
+            socket.readFreely();
+        }
+    }
+
+    @Override
+    final void readFreely() {
+        isReadingLimited = false;
+        if (socket != null) {
+            socket.readFreely();
+        }
+    }
+
+    final boolean isReadingLimited() {
+        return isReadingLimited;
+    }
+
+    /** Returns whether the peer is online, and a running process has the other end of its connection open. */
+    final boolean isServed() {
+        return online && process.isRunning() && !socket.peer().isClosed();
+    }
+
+    @Override
+    final void stayAway(boolean on) {
+        isAway = on;
+        if (on) {
+            disconnect("broken", true);
+        } else {
+            connect();
+        }
     }
 
     /** Makes the peer wait this long before it next connects. */
