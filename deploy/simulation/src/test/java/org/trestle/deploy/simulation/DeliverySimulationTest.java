@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.deploy.simulation.cluster.Engine;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.loader.Defect;
+import org.trestle.deploy.simulation.workload.SlowRecipient;
 
 /** Runs the delivery simulation, for fixed seeds, and checks that it is reproducible and can fail. */
 class DeliverySimulationTest {
@@ -44,7 +45,28 @@ class DeliverySimulationTest {
     @Tag("slow")
     @Tag("selection")
     void fixedSeedsKeepTheGuarantee() {
-        assertPasses(simulator, 1, FIXED_SEEDS);
+        LongStream.rangeClosed(1, FIXED_SEEDS)
+                .filter(seed -> Theme.of(seed) != Theme.SLOW_RECIPIENT)
+                .forEach(seed -> assertPasses(simulator, seed));
+    }
+
+    /** These are the rest of the fixed seeds. */
+    @Test
+    @Tag("slow")
+    @Tag("selection")
+    void aSlowRecipientDelaysNobodyElse() {
+        List<Long> seeds = LongStream.rangeClosed(1, FIXED_SEEDS)
+                .filter(seed -> Theme.of(seed) == Theme.SLOW_RECIPIENT)
+                .boxed()
+                .toList();
+        assertEquals(
+                List.of(
+                        SlowRecipient.Kind.SLOW_GATEWAY,
+                        SlowRecipient.Kind.SLEEPING_PHONE,
+                        SlowRecipient.Kind.STOPPED_CONNECTOR,
+                        SlowRecipient.Kind.OWN_SLEEPING_DEVICE),
+                seeds.stream().map(Theme::slowRecipientOf).toList());
+        seeds.forEach(seed -> assertPasses(simulator, seed));
     }
 
     @Test
@@ -52,12 +74,12 @@ class DeliverySimulationTest {
     @Tag("selection")
     void aSeedReplaysExactlyWhateverRanBefore() throws ReflectiveOperationException {
         assertEquals(Engine.PRODUCTION, Engine.of(REPLAYED_SEEDS, Layout.unlabeled(3)));
-        assertReplays(simulator, REPLAYED_SEEDS);
+        assertReplays(simulator, LongStream.iterate(REPLAYED_SEEDS, seed -> seed > 0, seed -> seed - 1));
     }
 
-    static void assertReplays(Simulator simulator, int count) throws ReflectiveOperationException {
+    static void assertReplays(Simulator simulator, LongStream seeds) throws ReflectiveOperationException {
         Simulator fresh = Simulator.load();
-        for (long seed = count; seed > 0; seed--) {
+        for (long seed : seeds.toArray()) {
             List<String> first = new ArrayList<>();
             List<String> second = new ArrayList<>();
             Simulator.Outcome untraced = simulator.run(seed, "", null);

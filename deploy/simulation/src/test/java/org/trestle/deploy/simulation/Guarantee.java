@@ -72,7 +72,12 @@ final class Guarantee {
     private final @Nullable SlowRecipientWorkload slow;
 
     /** @param slow null unless the run has a slow recipient */
-    Guarantee(List<HistoryEvent> events, SimCluster cluster, StanzaCopies copies, List<Faults.Outage> outages, @Nullable SlowRecipientWorkload slow) {
+    Guarantee(
+            List<HistoryEvent> events,
+            SimCluster cluster,
+            StanzaCopies copies,
+            List<Faults.Outage> outages,
+            @Nullable SlowRecipientWorkload slow) {
         this.slow = slow;
         this.events = events;
         this.incidents = new Incidents(events, cluster, outages);

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,13 @@ class SimulationCampaignTest {
 
     @Test
     void theSeedsOfAllThemesReplayExactly() throws ReflectiveOperationException {
-        DeliverySimulationTest.assertReplays(simulator, Theme.PERIOD);
+        DeliverySimulationTest.assertReplays(
+                simulator,
+                Stream.of(Theme.values())
+                        .mapToLong(theme -> LongStream.rangeClosed(1, Theme.LONG_PERIOD)
+                                .filter(seed -> Theme.of(seed) == theme)
+                                .findFirst()
+                                .orElseThrow()));
     }
 
     /** Returns the start of the commit's hash. A copy of the sources without Git continues after the fixed seeds. */

@@ -88,15 +88,17 @@ final class SlowRecipientEpisode {
         if (plan.contains(Disturbance.END_OF_SESSION) && plan.stream().anyMatch(Disturbance::isFault)) {
             traffic.planToLosePresenceOf(sender);
         }
-        boolean exceedsBound = (kind == SlowRecipient.Kind.STOPPED_GATEWAY || kind == SlowRecipient.Kind.STOPPED_CONNECTOR)
-                && world.chance(15);
+        boolean exceedsBound =
+                (kind == SlowRecipient.Kind.STOPPED_GATEWAY || kind == SlowRecipient.Kind.STOPPED_CONNECTOR)
+                        && world.chance(15);
         if (exceedsBound) {
             traffic.planToExceedBound();
         }
         measureControl();
         int windowMillis = windowMillis();
         slow.begin();
-        traffic.submitBatch(windowMillis + 3_000 + 12_000 * plan.size());
+        traffic.submitBatch(windowMillis + 4_000 + 12_000 * plan.size());
+        world.timers().advance(world.between(100, 1_000));
         Runnable restart = kind.isAsleep() ? killNodeOfRecipient() : () -> {};
         if (exceedsBound) {
             injected.add("BEYOND_BOUND");
@@ -113,7 +115,7 @@ final class SlowRecipientEpisode {
     private List<Disturbance> plan() {
         List<Disturbance> plan = new ArrayList<>();
         // The stanzas for a gateway that stays away for long are returned, so none waits.
-        if (kind == SlowRecipient.Kind.LONG_ABSENT_GATEWAY || world.chance(45)) {
+        if (kind == SlowRecipient.Kind.LONG_ABSENT_GATEWAY || world.chance(40)) {
             return plan;
         }
         if (traffic.senders().contains(Workload.FORGETFUL) && world.chance(35)) {
@@ -136,7 +138,9 @@ final class SlowRecipientEpisode {
     private int windowMillis() {
         return switch (kind) {
             case LONG_ABSENT_GATEWAY -> 12_000;
-            case ABSENT_GATEWAY, SLEEPING_PHONE, OWN_SLEEPING_DEVICE -> 2_500;
+            case ABSENT_GATEWAY -> 2_500;
+            // The standby adopts a session after 10 s.
+            case SLEEPING_PHONE, OWN_SLEEPING_DEVICE -> world.chance(20) ? 11_000 : 2_500;
             // A connector leaves a node that has not acknowledged a stanza for 6 s.
             default -> world.chance(30) ? 7_500 : 2_500;
         };
@@ -155,7 +159,6 @@ final class SlowRecipientEpisode {
 
     /** Waits until the cluster has recovered from that, apart from the sleeping session. The result restarts the node. */
     private Runnable killNodeOfRecipient() {
-        world.timers().advance(world.between(100, 1_000));
         SimNode node = slow.node();
         Runnable restart = faults.crashUntilRestart(node);
         waiter.await(node + " is declared lost", () -> faults.isLost(node), List::of);
@@ -208,7 +211,8 @@ final class SlowRecipientEpisode {
             world.trace(() -> "the next disturbance is " + next + " of " + sender);
             switch (next) {
                 case MOVE -> traffic.breakConnectionOf(sender, 0);
-                case LOST_CONNECTION -> traffic.breakConnectionOf(sender, world.random().nextInt(1_000, 5_000));
+                case LOST_CONNECTION ->
+                    traffic.breakConnectionOf(sender, world.random().nextInt(1_000, 5_000));
                 case END_OF_SESSION -> traffic.endSession();
                 case FAULT_OF_NODE -> fail(node);
                 case FAULT_OF_STANDBY -> fail(standbyOf(node));

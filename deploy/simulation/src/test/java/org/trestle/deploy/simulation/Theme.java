@@ -99,8 +99,14 @@ enum Theme {
         return switch (this) {
             case SITE_FAILURE, SITE_FAILURE_DURING_FAILOVER -> 100;
             case INTERRUPTED_MOVE, HALF_BROKEN_LINK -> 40;
-            case CONNECTOR_FAILOVER, CLOCK_JUMP, CLUSTER_PAUSE, ANYTHING, STUCK_THREAD, LONG_OUTAGE, MOVING_SENDERS, SLOW_RECIPIENT ->
-                15;
+            case CONNECTOR_FAILOVER,
+                    CLOCK_JUMP,
+                    CLUSTER_PAUSE,
+                    ANYTHING,
+                    STUCK_THREAD,
+                    LONG_OUTAGE,
+                    MOVING_SENDERS,
+                    SLOW_RECIPIENT -> 15;
             default -> 0;
         };
     }

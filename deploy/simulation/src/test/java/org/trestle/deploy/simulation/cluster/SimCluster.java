@@ -55,6 +55,9 @@ public final class SimCluster implements RemoteServerDialer {
     /** A node's process ends, or the node is fenced or declared lost. */
     public record Failure(String node, long micros) {}
 
+    /** A connection that the other server has opened, with this cluster's end of it. */
+    public record InboundLink(SimNode node, SimSocket socket) {}
+
     final World world;
     final SimFabric fabric;
     private final Engine engine;
@@ -70,7 +73,7 @@ public final class SimCluster implements RemoteServerDialer {
     private final Map<Long, Move> moves = new TreeMap<>();
     private final Map<String, Suspension> suspensions = new TreeMap<>();
     private final Set<Long> withdrawnVersions = new HashSet<>();
-    private final List<SimSocket> acceptedServerSockets = new ArrayList<>();
+    private final List<InboundLink> inboundLinks = new ArrayList<>();
     private Consumer<SimNode> withdrawalListener = node -> {};
     private Consumer<SimNode> moveListener = node -> {};
     private LinkObserver links;
@@ -146,11 +149,18 @@ public final class SimCluster implements RemoteServerDialer {
         fabric.delayBetweenSites(layout.siteDelay());
     }
 
-    /** Creates a further component. Advances the time until that is done. */
+    /** Creates a further component, and opens it to the other server if it is a gateway. Advances the time until that is done. */
     public void addComponent(String name, String secret, boolean isGateway) {
         await(nodes.get(0), () -> commitComponent(name, secret, isGateway));
+        if (isGateway) {
+            await(
+                    nodes.get(0),
+                    () -> nodes.get(0).callBridges().gateways().update(name, old -> old.withFederation(true)));
+        }
         long index = nodes.get(0).member().directory().appliedIndex();
-        await("all nodes know " + name, () -> nodes.stream().allMatch(node -> node.member().directory().appliedIndex() >= index));
+        await(
+                "all nodes know " + name,
+                () -> nodes.stream().allMatch(node -> node.member().directory().appliedIndex() >= index));
     }
 
     private CompletionStage<?> commitComponent(String name, String secret, boolean isGateway) {
@@ -241,16 +251,16 @@ public final class SimCluster implements RemoteServerDialer {
     public @Nullable String waitingOn(String user) {
         return suspensions.values().stream()
                 .filter(waiting -> waiting.user.equals(user))
-                .filter(waiting ->
-                        moves.values().stream().noneMatch(move -> move.user.equals(user) && move.micros > waiting.micros))
+                .filter(waiting -> moves.values().stream()
+                        .noneMatch(move -> move.user.equals(user) && move.micros > waiting.micros))
                 .map(Suspension::standby)
                 .findFirst()
                 .orElse(null);
     }
 
-    /** Returns this cluster's ends of the connections that the other server has opened. */
-    public List<SimSocket> acceptedServerSockets() {
-        return List.copyOf(acceptedServerSockets);
+    /** Returns the other server's connections that this cluster has not closed. */
+    public List<InboundLink> inboundLinks() {
+        return inboundLinks.stream().filter(link -> !link.socket.isClosed()).toList();
     }
 
     public List<Move> moves() {
@@ -320,7 +330,7 @@ public final class SimCluster implements RemoteServerDialer {
         remote.nodes.stream()
                 .filter(each -> each.host() == ((SimLoop) loop).host())
                 .forEach(each -> each.own(socket));
-        acceptedServerSockets.add(socket.peer());
+        inboundLinks.add(new InboundLink(node, socket.peer()));
         links.observe(socket, ((SimLoop) loop).host().name(), node.toString());
         SimChannel channel = new SimChannel(socket);
         channel.config().setAutoRead(false);

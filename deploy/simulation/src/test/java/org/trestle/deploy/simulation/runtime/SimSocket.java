@@ -2,6 +2,7 @@ package org.trestle.deploy.simulation.runtime;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -100,12 +101,22 @@ public final class SimSocket {
         vanished = true;
     }
 
+    /** Breaks the connection as a firewall does. Both ends learn that at once, and lose what they have not read. */
+    public void reset() {
+        for (SimSocket end : List.of(this, peer)) {
+            if (!end.closed) {
+                end.vanish();
+                end.reader.closed();
+            }
+        }
+    }
+
     public boolean isClosed() {
         return closed;
     }
 
-    /** Returns whether this end answers further data with a reset. */
-    public boolean resets() {
+    /** Returns whether this end is closed, and its kernel still runs. */
+    public boolean answersWithReset() {
         return closed && !vanished;
     }
 

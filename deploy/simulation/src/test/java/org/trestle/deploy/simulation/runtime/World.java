@@ -179,7 +179,9 @@ public final class World implements AutoCloseable {
 
     public void trace(Supplier<String> line) {
         if (trace != null) {
-            String text = PADDING_RUN.matcher(line.get()).replaceAll(run -> run.group().length() + PADDING);
+            String text = PADDING_RUN
+                    .matcher(line.get())
+                    .replaceAll(run -> run.group().length() + PADDING);
             trace.accept(String.format(Locale.ROOT, "%10.6f %s", nanos() / 1e9, text));
         }
     }

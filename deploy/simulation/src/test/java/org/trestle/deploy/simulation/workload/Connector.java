@@ -69,7 +69,14 @@ final class Connector extends Peer implements ClientLink.LoginListener {
 
     /** @param label the first label of a component's domain */
     private Connector(
-            World world, History history, SimCluster cluster, Inbox inbox, String name, String label, boolean isComponent, @Nullable String room) {
+            World world,
+            History history,
+            SimCluster cluster,
+            Inbox inbox,
+            String name,
+            String label,
+            boolean isComponent,
+            @Nullable String room) {
         super(world, history, cluster, name);
         this.label = label;
         this.room = room;
@@ -88,7 +95,14 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     /** Returns the gateway that is a {@link SlowRecipient}. */
     static Connector gateway(World world, History history, SimCluster cluster, Inbox inbox) {
         return new Connector(
-                world, history, cluster, inbox, SlowRecipientWorkload.CONNECTOR_GATEWAY, SlowRecipient.GATEWAY_LABEL, true, null);
+                world,
+                history,
+                cluster,
+                inbox,
+                SlowRecipientWorkload.CONNECTOR_GATEWAY,
+                SlowRecipient.GATEWAY_LABEL,
+                true,
+                null);
     }
 
     private static ByteBuf bytes(String xml) {

@@ -111,11 +111,14 @@ public final class LivenessRule {
     /** Records the longest late wait of each sender and kind. */
     void endWindow() {
         if (samples.isEmpty()) {
-            throw new IllegalStateException("LivenessRule has measured nothing; the senders must write during its window");
+            throw new IllegalStateException(
+                    "LivenessRule has measured nothing; the senders must write during its window");
         }
         Map<String, Sample> longest = new TreeMap<>();
         samples.forEach(sample -> longest.merge(
-                sample.sender + " " + sample.wait, sample, (one, other) -> one.millis() >= other.millis() ? one : other));
+                sample.sender + " " + sample.wait,
+                sample,
+                (one, other) -> one.millis() >= other.millis() ? one : other));
         longest.forEach((key, sample) -> {
             String text = String.format(
                     Locale.ROOT,

@@ -89,8 +89,8 @@ final class SequencedComponent extends StreamPeer {
 
     private void request(long count) {
         pendingRequests++;
-        write("<iq type='set' id='" + REQUEST_ID + count + "'><sequence xmlns='urn:trestle:sequence:0' name='only' count='"
-                + count + "'/></iq>");
+        write("<iq type='set' id='" + REQUEST_ID + count
+                + "'><sequence xmlns='urn:trestle:sequence:0' name='only' count='" + count + "'/></iq>");
     }
 
     @Override

@@ -65,11 +65,13 @@ final class SimDialer implements NodeDialer {
         return cluster.nodes().get(addresses().indexOf(new NodeAddress(address.host(), PORT)));
     }
 
-    /** While this is on, all connections are silent for good, including the new ones. */
+    /** While this is on, all connections are silent, including the new ones. Afterwards the nodes reset them. */
     void cutOff(boolean on) {
         isCutOff = on;
         if (on) {
             open.forEach(Socket::silence);
+        } else {
+            List.copyOf(open).forEach(Socket::closed);
         }
     }
 
@@ -141,8 +143,7 @@ final class SimDialer implements NodeDialer {
 
         private void trace(String direction, byte[] bytes) {
             if (bytes.length > 1) {
-                world.trace(() ->
-                        "  " + name + direction + node + " " + new String(bytes, StandardCharsets.UTF_8));
+                world.trace(() -> "  " + name + direction + node + " " + new String(bytes, StandardCharsets.UTF_8));
             }
         }
 
@@ -164,7 +165,7 @@ final class SimDialer implements NodeDialer {
             if (answer == null) {
                 trace(" > ", bytes);
                 wire.write(bytes);
-                if (isPaused && wire.peer().resets()) {
+                if (isPaused && wire.peer().answersWithReset()) {
                     // After a reset, netty's epoll transport reads the rest of the input even if reading is paused.
                     world.after(0, 1, wire::readFreely);
                 }

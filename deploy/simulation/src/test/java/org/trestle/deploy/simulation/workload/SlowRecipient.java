@@ -4,7 +4,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
-import org.trestle.deploy.simulation.runtime.SimSocket;
 import org.trestle.deploy.simulation.runtime.World;
 
 /** The one recipient of a run that reads slowly, stops reading or stays away. */
@@ -13,6 +12,9 @@ public final class SlowRecipient {
     static final String GATEWAY_LABEL = "sms";
 
     private static final int READ_INTERVAL_MILLIS = 200;
+
+    /** The send buffer, the receive buffer and the reader can each take one write beyond their limits. */
+    private static final int OVERSHOOT_BYTES = 3 * (26 << 10);
 
     /** Who the recipient is. */
     enum Role {
@@ -92,7 +94,7 @@ public final class SlowRecipient {
     long backlogBytesFor(int millis) {
         return kind.behavior == Behavior.STAYS_AWAY
                 ? 0
-                : 2 * world.socketBufferBytes() + (long) bytesPerRead * millis / READ_INTERVAL_MILLIS;
+                : 2 * world.socketBufferBytes() + OVERSHOOT_BYTES + (long) bytesPerRead * millis / READ_INTERVAL_MILLIS;
     }
 
     /** Returns the recipient's name in the history. */
@@ -112,7 +114,9 @@ public final class SlowRecipient {
     public @Nullable String waitingOn() {
         String user = peer.account().split("@", -1)[0];
         SimCluster cluster = peer.cluster;
-        return kind.isAsleep() ? cluster.waitingOn(kind.role == Role.OWN_DEVICE ? SecondDevice.nameOf(user) : user) : null;
+        return kind.isAsleep()
+                ? cluster.waitingOn(kind.role == Role.OWN_DEVICE ? SecondDevice.nameOf(user) : user)
+                : null;
     }
 
     public void begin() {
@@ -129,7 +133,7 @@ public final class SlowRecipient {
     private void read() {
         if (isSlow) {
             if (kind.role == Role.OTHER_SERVER) {
-                peer.cluster.acceptedServerSockets().forEach(socket -> socket.limitReading(bytesPerRead));
+                peer.cluster.inboundLinks().forEach(link -> link.socket().limitReading(bytesPerRead));
             } else {
                 peer.limitReading(bytesPerRead);
             }
@@ -146,7 +150,7 @@ public final class SlowRecipient {
         if (kind.behavior == Behavior.STAYS_AWAY) {
             peer.stayAway(false);
         } else if (kind.role == Role.OTHER_SERVER) {
-            peer.cluster.acceptedServerSockets().forEach(SimSocket::readFreely);
+            peer.cluster.inboundLinks().forEach(link -> link.socket().readFreely());
         } else {
             peer.readFreely();
         }

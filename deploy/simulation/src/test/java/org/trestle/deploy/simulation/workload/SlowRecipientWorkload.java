@@ -16,6 +16,7 @@ public final class SlowRecipientWorkload {
     public static final String CONNECTOR_GATEWAY = "gateway";
 
     private static final String CHAT_STATE = "<composing xmlns='http://jabber.org/protocol/chatstates'/>";
+    private static final String END_OF_BATCH = "end-of-batch";
     private static final int BATCH_STANZA_BYTES = 8 << 10;
     private static final int LARGE_STANZA_BYTES = 100 << 10;
 
@@ -40,10 +41,20 @@ public final class SlowRecipientWorkload {
     private int pings;
     private boolean isSending;
     private boolean isBoundExceeded;
+    private boolean hasReadBatch;
 
-    /** Logs the further peers in. The workload must have a connector, and another server if that is to be slow. */
+    /**
+     * Logs the further peers in. The workload must have a connector, and another server if that is to be slow.
+     *
+     * @param hasSequencedSender whether a {@link SequencedComponent} takes part
+     */
     public SlowRecipientWorkload(
-            World world, History history, SimCluster cluster, Workload workload, SlowRecipient.Kind kind) {
+            World world,
+            History history,
+            SimCluster cluster,
+            Workload workload,
+            SlowRecipient.Kind kind,
+            boolean hasSequencedSender) {
         this.world = world;
         this.history = history;
         this.cluster = cluster;
@@ -54,12 +65,12 @@ public final class SlowRecipientWorkload {
         slow = new SlowRecipient(world, kind, recipient(kind, inbox));
         workload.peers().stream().filter(peer -> peer != slow.peer).forEach(healthy::add);
         senders.addAll(healthy);
-        if (world.chance(50)) {
+        if (hasSequencedSender) {
             cluster.addComponent(SequencedComponent.NAME, Component.SECRET, false);
             senders.add(join(new SequencedComponent(world, history, cluster, inbox)));
         }
-        script = join(
-                Client.unrecorded(world, cluster, PresenceWorkload.VISITOR, new Client.Login("batch", "", false), null));
+        script = join(Client.unrecorded(
+                world, cluster, PresenceWorkload.VISITOR, new Client.Login("batch", "", false), null));
     }
 
     private Peer recipient(SlowRecipient.Kind kind, Inbox inbox) {
@@ -101,15 +112,20 @@ public final class SlowRecipientWorkload {
     }
 
     private Peer sender(String name) {
-        return senders.stream().filter(each -> each.name.equals(name)).findFirst().orElseThrow();
+        return senders.stream()
+                .filter(each -> each.name.equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
-    /** Returns the node that reads a sender's stanzas. For a user of the other server, that can be any node. */
+    /** Returns the node that reads a sender's stanzas. For a user of the other server, it is that of any link. */
     public SimNode nodeOf(String name) {
         Peer sender = sender(name);
-        return sender == connector
-                ? connector.sendingNode()
-                : sender.cluster == cluster ? sender.node() : world.any(cluster.nodes());
+        if (sender.cluster == cluster) {
+            return sender == connector ? connector.sendingNode() : sender.node();
+        }
+        List<SimCluster.InboundLink> links = cluster.inboundLinks();
+        return links.isEmpty() ? world.any(cluster.nodes()) : world.any(links).node();
     }
 
     public boolean areSendersConnected() {
@@ -143,6 +159,10 @@ public final class SlowRecipientWorkload {
     }
 
     public void endWindow() {
+        if (hasReadBatch || !slow.isSlow()) {
+            world.fail(
+                    "the slow recipient has caught up before LivenessRule was decided; enlarge its batch or its time");
+        }
         rule.endWindow();
         if (connector.failovers() != failoversBeforeWindow) {
             rule.report("the connector has left a healthy node");
@@ -164,10 +184,12 @@ public final class SlowRecipientWorkload {
         if (bytes > 0 && world.chance(30)) {
             bytes += CONGESTING_BYTES;
         }
+        slow.peer.onArrival(END_OF_BATCH, () -> hasReadBatch = true);
         for (; bytes > 0; bytes -= BATCH_STANZA_BYTES) {
+            String id = bytes > BATCH_STANZA_BYTES ? "batch" : END_OF_BATCH;
             script.send(
-                    "<message type='headline' to='" + slow.peer.address() + "'>" + padding(BATCH_STANZA_BYTES)
-                            + "</message>",
+                    "<message type='headline' id='" + id + "' to='" + slow.peer.address() + "'>"
+                            + padding(BATCH_STANZA_BYTES) + "</message>",
                     null);
         }
     }
@@ -203,9 +225,11 @@ public final class SlowRecipientWorkload {
         withoutNumberedPresence.add(sender(name));
     }
 
-    /** Breaks a sender's connection. Unless it is behind a connector or of the other server, it stays offline for this long. */
+    /** Breaks a sender's connection, and keeps it offline for this long. A connector and the other server return by themselves. */
     public void breakConnectionOf(String name, int offlineMillis) {
-        if (sender(name) instanceof StreamPeer peer) {
+        if (sender(name).cluster != cluster) {
+            cluster.inboundLinks().forEach(link -> link.socket().reset());
+        } else if (sender(name) instanceof StreamPeer peer) {
             peer.delayReconnection(offlineMillis);
             peer.disconnect("broken", world.chance(50));
         } else {
@@ -238,7 +262,11 @@ public final class SlowRecipientWorkload {
             return;
         }
         if (canReach(from, slow.peer) && world.chance(75)) {
-            writeToSlowRecipient(from);
+            String number = writeToSlowRecipient(from).number();
+            // A gateway's domain has its own link, so no later acknowledgement covers this stanza.
+            if (rule.isMeasuring() && from.cluster != cluster) {
+                measureAcknowledgement(from, number);
+            }
         }
         if (!rule.isMeasuring()) {
             return;
@@ -248,21 +276,25 @@ public final class SlowRecipientWorkload {
                 .toList());
         String number = anyStanza(from, to, workload.getsEveryPresence(to)).number();
         to.onArrival(number, rule.measure(from, Wait.DELIVERY, number));
+        measureAcknowledgement(from, number);
+        String id = nextPingId();
+        ping(from, id, rule.measure(from, Wait.PING, id));
+    }
+
+    private void measureAcknowledgement(Peer from, String number) {
         if (from.cluster == cluster) {
             from.whenAcknowledged(rule.measure(from, Wait.ACKNOWLEDGEMENT, number));
         } else {
             cluster.links().whenAcknowledged(number, rule.measure(from, Wait.LINK_ACKNOWLEDGEMENT, number));
         }
-        String id = nextPingId();
-        ping(from, id, rule.measure(from, Wait.PING, id));
     }
 
-    /** The components of the simulation do not federate. */
-    private static boolean canReach(Peer from, Peer to) {
-        return from.cluster == to.cluster || !(from.isComponent() || to.isComponent());
+    /** The slow gateway is the only component that is open to the other server. */
+    private boolean canReach(Peer from, Peer to) {
+        return from.cluster == to.cluster || (!from.isComponent() && (!to.isComponent() || to == slow.peer));
     }
 
-    private void writeToSlowRecipient(Peer from) {
+    private History.Sent writeToSlowRecipient(Peer from) {
         Peer to = slow.peer;
         boolean isTyping = world.chance(slow.kind.isAsleep() ? 50 : 15);
         if (isTyping) {
@@ -274,12 +306,11 @@ public final class SlowRecipientWorkload {
         if (slow.kind.role == Role.OWN_DEVICE) {
             // The device gets copies of what its user sends and receives.
             Peer user = workload.peer(workload.secondDevices().get(0).user());
-            message(from, from == user ? workload.peer("bob") : user, world.chance(50), "");
-        } else if (isTyping) {
-            message(from, to, true, "");
-        } else {
-            anyStanza(from, to, workload.getsEveryPresence(to) && !withoutNumberedPresence.contains(from));
+            return message(from, from == user ? workload.peer("bob") : user, world.chance(50), "");
         }
+        return isTyping
+                ? message(from, to, true, "")
+                : anyStanza(from, to, workload.getsEveryPresence(to) && !withoutNumberedPresence.contains(from));
     }
 
     private History.Sent anyStanza(Peer from, Peer to, boolean mayBePresence) {
