@@ -51,6 +51,7 @@ final class ArchitectureTest {
             "handover",
             "sm",
             "route.bus",
+            "custody",
             "replication",
             "pool",
             "route.delivery",

@@ -75,6 +75,11 @@ public interface StandbyAssignment {
         return false;
     }
 
+    /** Returns the log index at which a node's epoch has begun, or 0 if the node is not up according to the log. */
+    default long epochOf(NodeId node) {
+        return 0;
+    }
+
     /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> confirmStandby(Standby standby);
 

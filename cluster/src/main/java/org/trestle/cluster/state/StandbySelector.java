@@ -188,6 +188,12 @@ public final class StandbySelector implements StandbyAssignment {
                 && current(node).equals(read(rows.get(acceptsReplicasKey(node))));
     }
 
+    @Override
+    public long epochOf(NodeId node) {
+        NodeEpochs epochs = state.epochs();
+        return epochs.up(node) ? epochs.epoch(node) : 0;
+    }
+
     private Standby current(NodeId node) {
         return new Standby(node, state.epochs().epoch(node));
     }

@@ -33,6 +33,8 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.component.LeaseMonitor;
+import org.trestle.xmpp.custody.Custody;
+import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -211,6 +213,7 @@ final class RoutingAndSessionWiring {
                 GuestReadmitter.ID_PREFIX,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
                 handover.guests()::onResponse);
+        WaitingStanzas waiting = new WaitingStanzas(timers);
         router = new Router(
                 new RouterDependencies(
                         cluster,
@@ -222,6 +225,7 @@ final class RoutingAndSessionWiring {
                         dependencies.limits(),
                         priorities,
                         memory,
+                        waiting,
                         timers,
                         dependencies.registry()),
                 names::isComponent,
@@ -236,7 +240,9 @@ final class RoutingAndSessionWiring {
                 timers,
                 dependencies.limits().management(),
                 memory,
-                priorities);
+                priorities,
+                frames -> new Custody(
+                        cluster, timers, waiting, router.failover(), frames, memory.replicas(), priorities));
         replicas.store = replicator.replicas();
 
         router.receiveFrames(replicator::receive);
@@ -442,6 +448,7 @@ final class RoutingAndSessionWiring {
             context.commits().tick();
             unbinds.tick();
             router.tick();
+            replicator.tick();
             guests.tick();
             if (cluster.serving() && cluster.hasValidLease()) {
                 connectors.tick();

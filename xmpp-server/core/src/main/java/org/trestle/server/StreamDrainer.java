@@ -307,6 +307,7 @@ final class StreamDrainer {
         }
         return endpoints.all().stream().noneMatch(Endpoint::hasFinalInput)
                 && !transfer.isInProgress()
+                && !replicator.hasUnreplicatedOwedStanzas()
                 && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll());
     }
 

@@ -105,7 +105,6 @@ class SimulationCampaignTest {
         return switch (defect) {
             case NO_COMMIT_FENCE -> 1076;
             case NO_REFUSAL_WAIT -> 303;
-            case OWED_NOT_REPLICATED, OWED_NOT_ROUTED -> 360;
             case FILTER_MOVES_NEWEST_BLOCK -> 419;
             case BROKEN_LINK_DROPS_STANDBY -> 731;
             case FETCH_TIMEOUT_ENDS_SESSION -> 366;
@@ -127,13 +126,15 @@ class SimulationCampaignTest {
             case INTERRUPTED_MOVE_ENDS_SESSION, NO_ARCHIVE_SENDERS, NO_WAIT_FOR_FORWARDING -> Theme.INTERRUPTED_MOVE;
             case COMPONENT_STANZAS_DROPPED,
                     COMPONENT_NOT_AWAITED,
-                    QUEUE_ACKNOWLEDGES_WAITING,
                     DEPARTURES_NOT_DERIVED,
                     RESUMPTION_AWAITS_COMPONENT,
+                    OWED_DISCARDED_AT_END -> Theme.BRIDGE_FAILOVER;
+            case NO_CUSTODY,
+                    NO_EARLY_ADOPTION,
+                    QUEUE_ACKNOWLEDGES_WAITING,
                     OWED_NOT_REPLICATED,
-                    OWED_DISCARDED_AT_END,
-                    OWED_REPLICA_DELETED,
-                    OWED_NOT_ROUTED -> Theme.BRIDGE_FAILOVER;
+                    OWED_NOT_CLAIMED,
+                    OWED_NOT_ROUTED -> Theme.SLOW_RECIPIENT;
             case NO_CONNECTOR_FILTER,
                     ROOM_STANZAS_NOT_RESENT,
                     CONNECTOR_RENUMBERS,

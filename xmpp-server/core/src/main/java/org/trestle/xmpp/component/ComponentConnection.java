@@ -207,15 +207,27 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
                 && iq.isRequest()
                 && server.equals(iq.to())
                 && ComponentStanzaAckCounter.NAMESPACE.equals(iq.content().firstNamespace())) {
-            if (connector != null && !hasRequestedSequence) {
+            if (!hasRequestedSequence) {
                 hasRequestedSequence = true;
-                order.continueFromOtherNode();
+                continueSequence();
             }
             sequence.handleRequest(iq);
         } else {
             sequence.next();
             order.receive(hasLease ? components.poolRouter().tagged(addressed, sessionId) : addressed, this);
         }
+    }
+
+    private void continueSequence() {
+        if (connector != null) {
+            order.continueFromOtherNode();
+        }
+        continueBehindOwedStanzas();
+    }
+
+    @Override
+    public @Nullable String acknowledgementScope() {
+        return hasRequestedSequence ? id() : null;
     }
 
     @Override

@@ -438,6 +438,22 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         });
     }
 
+    /**
+     * Returns the key under which this node tracks the peer's stanzas while they wait for a recipient, or null if the peer gets no
+     * acknowledgements. The endpoints that share an acknowledgement share the key.
+     */
+    public @Nullable String acknowledgementScope() {
+        return null;
+    }
+
+    /** Records whether this node owes stanzas with the peer's address, before any of them is acknowledged. */
+    public void recordOwing(boolean isOwing) {}
+
+    /** Keeps the peer's next stanzas behind those that were acknowledged to its address on another connection, and still wait. */
+    public final void continueBehindOwedStanzas() {
+        order().awaitFirst(context.replication().claimOwedStanzas(this));
+    }
+
     /** Called on any thread, before the caller of {@link #commit} learns of a failure. */
     protected void onCommitFailed() {}
 

@@ -85,9 +85,7 @@ final class InFlightCommitLimiter {
         boolean now = pauses > 0
                 || requests >= MAX_REQUESTS * factor
                 || bytes >= MAX_BYTES * factor
-                || (requests > 0
-                        && !(shares.budget().admits(0, Priority.UNAUTHENTICATED)
-                                && shares.admits(endpoint.principal(), 0)));
+                || (requests > 0 && !endpoint.context().memory().admitsPending(endpoint.principal()));
         if (now != full) {
             full = now;
             resumedNanos = endpoint.context().nanos();

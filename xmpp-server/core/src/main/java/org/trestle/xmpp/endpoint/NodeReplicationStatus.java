@@ -35,10 +35,16 @@ public interface NodeReplicationStatus {
 
     /**
      * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
-     * has sent so far, so that a crash of this node can no longer lose it. For a resumable endpoint, that includes its
-     * stanzas that are buffered for a failover. A node without a standby waits too, because the endpoint can still move.
+     * has sent so far, so that a crash of this node can no longer lose it. The endpoint's stanzas that still wait
+     * for a recipient must be on the standby. A node without a standby waits too, because the endpoint can still move.
      */
     void whenSafe(Endpoint endpoint, Runnable task);
+
+    /**
+     * Queues the acknowledged stanzas with the endpoint's address that still wait for a recipient on any node. Must be called on the
+     * endpoint's event loop, on which the stage completes.
+     */
+    CompletionStage<?> claimOwedStanzas(Endpoint endpoint);
 
     /**
      * Like {@link #whenSafe}, but covers only what the endpoint's own event loop has sent, and therefore wakes no other

@@ -124,12 +124,18 @@ public final class Outbox {
             return Delivery.CLOSED;
         }
         boolean isFromLog = source == null && origin.logPosition().index() != 0;
-        if (backlog == null && isFromLog && congestion.isSlow() && endpoint.isComponent()) {
+        boolean isComponent = endpoint.isComponent();
+        boolean needsBacklog = isFromLog && isComponent && (backlog != null || congestion.isSlow());
+        boolean hasRoom = needsBacklog || congestion.admits(stanza);
+        if (!hasRoom && isComponent && backlogBytes() < maxOverflowBytes(refusable)) {
+            needsBacklog = true;
+            hasRoom = true;
+        }
+        if (needsBacklog && backlog == null) {
             backlog = new OutputBacklog();
         }
         OutputBacklog waiting = backlog;
-        boolean fits = ((waiting != null && isFromLog) || congestion.admits(stanza))
-                && (refusable || admission.admitsMandatory(stanza));
+        boolean fits = hasRoom && (refusable || admission.admitsMandatory(stanza));
         if (!fits || (waiting != null && !waiting.add(stanza, copy, origin))) {
             if (refusable) {
                 return Delivery.REFUSED;
@@ -145,6 +151,15 @@ public final class Outbox {
         endpoint.stateChanged();
         congestion.afterWrite(source);
         return Delivery.ACCEPTED;
+    }
+
+    /**
+     * Returns how much may wait for a component beyond its stream's limit. Each queue on its senders' nodes applies that limit, and they
+     * should be the ones to refuse, because they resend whatever the component has not confirmed.
+     */
+    private long maxOverflowBytes(boolean refusable) {
+        long limit = context.limits().maxExcessBytes();
+        return refusable ? limit * 3 / 2 : limit * 2;
     }
 
     /** Records that a stanza was deliberately not delivered; see {@link Endpoint#recordSkipped}. */

@@ -17,10 +17,7 @@ public interface ResumptionHooks {
         return false;
     }
 
-    /**
-     * Returns whether the peer resends its unacknowledged stanzas if it continues on another node. Its stanzas are then not
-     * acknowledged while this node queues them for a failover.
-     */
+    /** Returns whether the peer resends its unacknowledged stanzas if it continues on another node. */
     default boolean resendsUnacknowledged() {
         return isResumable();
     }

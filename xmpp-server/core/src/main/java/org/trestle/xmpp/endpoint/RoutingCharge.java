@@ -1,5 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BudgetShares;
 import org.trestle.base.budget.Principal;
@@ -9,11 +10,22 @@ import org.trestle.base.budget.Principal;
  *
  * @param shares null if another charge covers the stanza
  * @param payer null if the stanza counts against no principal's share
+ * @param backlogBytes the total of the long queues, if it includes this stanza
  */
 public record RoutingCharge(
-        @Nullable BudgetShares shares, @Nullable Principal payer, int bytes) {
+        @Nullable BudgetShares shares,
+        @Nullable Principal payer,
+        int bytes,
+        @Nullable AtomicLong backlogBytes) {
+    public RoutingCharge(@Nullable BudgetShares shares, @Nullable Principal payer, int bytes) {
+        this(shares, payer, bytes, null);
+    }
+
     /** Returns the memory. Must be called once. Thread-safe. */
     public void release() {
+        if (backlogBytes != null) {
+            backlogBytes.addAndGet(-bytes);
+        }
         if (shares == null) {
             return;
         }

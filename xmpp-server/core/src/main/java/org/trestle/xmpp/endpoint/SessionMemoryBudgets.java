@@ -34,11 +34,24 @@ public final class SessionMemoryBudgets {
      */
     private static final int ANONYMOUS_REPLICA_PERCENT = 35;
 
+    /** Long queues leave 1/N of the routing budget to the recipients that keep up. */
+    private static final int BACKLOG_RESERVE_DIVISOR = 8;
+
+    /** A long queue may hold this many times as much as is left for further ones. One alone gets three quarters of the budget. */
+    private static final int BACKLOG_FACTOR = 7;
+
     private final ResourceBudget heap;
     private final ResourceBudget output;
     private final BudgetShares routing;
+
+    /** The senders' shares of the same budget for long queues. A sender that has used up this one still reaches other recipients. */
+    private final BudgetShares backlogs;
+
+    /** The part of the routing budget that the long queues of slow or absent recipients hold. */
+    private final AtomicLong backlogBytes = new AtomicLong();
+
     private final JidPriorityClassifier priorities;
-    private final ResourceBudget replicas;
+    private final BudgetShares replicas;
     private final SessionShedder heapShedder;
     private final SessionShedder outputShedder;
     private final long maxAccountBytes;
@@ -62,7 +75,8 @@ public final class SessionMemoryBudgets {
         heap = new ResourceBudget(SessionBudgets.SESSION_MEMORY, memory.sessions(), registry);
         output = new ResourceBudget(SessionBudgets.SESSION_OUTPUT, memory.output(), registry);
         routing = new ResourceBudget(SessionBudgets.ROUTING_QUEUES, memory.routing(), registry).perPrincipal();
-        replicas = new ResourceBudget(SessionBudgets.SESSION_REPLICAS, memory.replicas(), registry);
+        backlogs = routing.budget().perPrincipal();
+        replicas = new ResourceBudget(SessionBudgets.SESSION_REPLICAS, memory.replicas(), registry).perPrincipal();
         heapShedder =
                 new SessionShedder(heap, endpoints, EndpointMemoryAccounting::heapWeight, SessionShedder::endSession);
         outputShedder = new SessionShedder(
@@ -95,13 +109,61 @@ public final class SessionMemoryBudgets {
         if (payer == null) {
             return routing.budget().tryAcquire(bytes, sender) ? new RoutingCharge(routing, null, bytes) : null;
         }
-        if (Math.max(queued, routing.held(payer)) + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
+        boolean isLong = queued + bytes > MemoryLimits.SMALL_BACKLOG_BYTES;
+        BudgetShares shares = isLong ? backlogs : routing;
+        if (!isLong
+                && routing.held(payer) + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
                 && routing.budget().admits(bytes, anonymous ? Priority.ACCOUNT : Priority.RESERVED)) {
             routing.acquire(payer, bytes);
-        } else if (!routing.tryAcquire(payer, bytes)) {
+        } else if (!shares.tryAcquire(payer, bytes)) {
             return null;
         }
-        return new RoutingCharge(routing, payer, bytes);
+        return new RoutingCharge(shares, payer, bytes);
+    }
+
+    /** Like {@link #tryAcquireRouting}, for a queue in which the stanza waits for as long as its recipient takes. */
+    public @Nullable RoutingCharge tryAcquireQueued(
+            Stanza stanza, @Nullable StanzaSource source, Priority sender, long queued, long maxQueued) {
+        RoutingCharge charge = tryAcquireRouting(stanza, source, sender, queued, maxQueued);
+        if (charge == null || queued + charge.bytes() <= MemoryLimits.SMALL_BACKLOG_BYTES) {
+            return charge;
+        }
+        backlogBytes.addAndGet(charge.bytes());
+        return new RoutingCharge(charge.shares(), charge.payer(), charge.bytes(), backlogBytes);
+    }
+
+    /**
+     * Returns whether a sender may have a further stanza in progress. The budget's remainder beside the long queues decides, so that a slow
+     * recipient does not make all senders wait for each of their commits.
+     */
+    boolean admitsPending(Principal sender) {
+        long backlog = backlogBytes.get();
+        long used = routing.budget().used() - backlog;
+        long limit = routing.budget().limit() - backlog;
+        return used <= Priority.UNAUTHENTICATED.shareOf(limit)
+                && (routing.admits(sender, 0) || (backlog > 0 && used <= limit / BACKLOG_RESERVE_DIVISOR));
+    }
+
+    /**
+     * Returns whether one recipient's queue may grow to this size, so that the routing budget keeps room for other recipients.
+     *
+     * @param mayUseReserve whether the stanza cannot be returned to its sender
+     */
+    public boolean admitsBacklog(long bytes, boolean mayUseReserve) {
+        ResourceBudget budget = routing.budget();
+        long reserve = mayUseReserve ? 0 : budget.limit() / BACKLOG_RESERVE_DIVISOR;
+        boolean fits = bytes <= MemoryLimits.SMALL_BACKLOG_BYTES
+                || bytes <= BACKLOG_FACTOR * (budget.limit() - reserve - budget.used());
+        if (!fits) {
+            budget.recordRefusal();
+        }
+        return fits;
+    }
+
+    /** Charges an acknowledged stanza for which the routing budget has no room to the budget that has held its replica. */
+    public @Nullable RoutingCharge tryAcquireOwed(Stanza stanza) {
+        int bytes = stanza.footprint();
+        return replicas().tryAcquire(bytes, Priority.ACCOUNT) ? new RoutingCharge(replicas, null, bytes) : null;
     }
 
     /**
@@ -124,7 +186,7 @@ public final class SessionMemoryBudgets {
 
     /** Returns the budget for the replicas that this node holds as a standby. */
     public ResourceBudget replicas() {
-        return replicas;
+        return replicas.budget();
     }
 
     /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */
@@ -185,8 +247,8 @@ public final class SessionMemoryBudgets {
      */
     boolean replicationAdmits(long bytes, Priority priority) {
         long share = priority == Priority.ANONYMOUS
-                ? percent(replicas, ANONYMOUS_REPLICA_PERCENT)
-                : priority.shareOf(replicas.limit());
+                ? percent(replicas(), ANONYMOUS_REPLICA_PERCENT)
+                : priority.shareOf(replicas().limit());
         return largeReplicatedQueues.get() + bytes <= share;
     }
 

@@ -21,13 +21,38 @@ final class AdoptionScheduler {
     /** A storm lasts while this many waiting sessions have resumed within {@link #STORM_WINDOW}. */
     static final int STORM_RESUMPTIONS = 100;
 
+    /** In a storm, a node may adopt one session ahead of time for this many that have left their standbys. */
+    static final int MOVES_PER_EARLY_ADOPTION = 20;
+
     private static final Duration STORM_WINDOW = Duration.ofSeconds(2);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final Timers timers;
     private final Object lock = new Object();
     private final Set<String> waiting = new HashSet<>();
-    private final Deque<Long> lastResumptionNanos = new ArrayDeque<>();
+    private final Rate resumptions = new Rate();
+
+    /** The moves away from the standby of a lost node. Any node sees these, but cannot tell resumptions from adoptions. */
+    private final Rate failovers = new Rate();
+
+    private long movesSinceEarlyAdoption;
+
+    /** The times of the latest events of one kind. */
+    private final class Rate {
+        private final Deque<Long> lastNanos = new ArrayDeque<>();
+
+        void add() {
+            lastNanos.add(timers.nanos());
+            if (lastNanos.size() > STORM_RESUMPTIONS) {
+                lastNanos.remove();
+            }
+        }
+
+        boolean isStorm() {
+            return lastNanos.size() == STORM_RESUMPTIONS
+                    && timers.nanos() - lastNanos.element() < STORM_WINDOW.toNanos();
+        }
+    }
 
     AdoptionScheduler(Timers timers) {
         this.timers = timers;
@@ -45,24 +70,32 @@ final class AdoptionScheduler {
         timers.after(DELAY, () -> adoptOrPostpone(session, deadlineNanos, adoption));
     }
 
-    /** Records the move of any session. Adoptions do not count as resumptions. */
+    /** Records the move of a session that has waited on any node. This node's own adoptions do not count as resumptions. */
     void moved(String session) {
         synchronized (lock) {
+            failovers.add();
+            movesSinceEarlyAdoption++;
             if (waiting.remove(session)) {
-                lastResumptionNanos.add(timers.nanos());
-                if (lastResumptionNanos.size() > STORM_RESUMPTIONS) {
-                    lastResumptionNanos.remove();
-                }
+                resumptions.add();
             }
+        }
+    }
+
+    /** Returns whether this node may now adopt a session on which a sender's later stanzas depend, and counts that adoption. */
+    boolean tryEarlyAdoption() {
+        synchronized (lock) {
+            if (failovers.isStorm() && movesSinceEarlyAdoption < MOVES_PER_EARLY_ADOPTION) {
+                return false;
+            }
+            movesSinceEarlyAdoption = 0;
+            return true;
         }
     }
 
     private void adoptOrPostpone(String session, long deadlineNanos, Runnable adoption) {
         synchronized (lock) {
             long now = timers.nanos();
-            boolean isStorm = lastResumptionNanos.size() == STORM_RESUMPTIONS
-                    && now - lastResumptionNanos.element() < STORM_WINDOW.toNanos();
-            if (isStorm && deadlineNanos - now > 0 && waiting.contains(session)) {
+            if (resumptions.isStorm() && deadlineNanos - now > 0 && waiting.contains(session)) {
                 timers.after(
                         Duration.ofNanos(Math.min(CHECK_INTERVAL.toNanos(), deadlineNanos - now)),
                         () -> adoptOrPostpone(session, deadlineNanos, adoption));

@@ -87,14 +87,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
                 new SessionMigration(sessions, cluster, endpoints, replicator, id -> hasState(id) || !acceptsSessions);
         this.adoptions = new AdoptionScheduler(timers);
         this.fencedError = fencedError;
-        replicator.setAdopter(session -> migration.isAdoptable(session).thenAccept(isAdoptable -> {
-            if (isAdoptable
-                    && acceptsSessions
-                    && sessions.accepting()
-                    && cluster.bus().loop() instanceof EventLoop loop) {
-                migration.adopt(session, loop);
-            }
-        }));
+        replicator.router().setAdopter(this::adoptEarly);
         // This process has not seen the recent moves of the sessions that exist already.
         this.sendersMovedUntilNanos =
                 timers.nanos() + (cluster.directory().size() > 0 ? SENDER_MOVE_WINDOW.toNanos() : 0);
@@ -185,7 +178,9 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     @Override
     public void moved(Binding before, Binding after) {
         SessionMove move = SessionMove.of(cluster, before);
-        adoptions.moved(before.session());
+        if (before.waiting()) {
+            adoptions.moved(before.session());
+        }
         if (hasServed) {
             store.moved(before, move);
             store.expect(after, move);
@@ -258,6 +253,20 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
                         && now.node().equals(cluster.self())
                 ? now
                 : null;
+    }
+
+    /** Adopts a session for which this node buffers a stanza that its sender's later ones must follow. The caller tries again. */
+    private void adoptEarly(Binding session) {
+        if (acceptsSessions
+                && sessions.accepting()
+                && !migration.isIncoming(session.session())
+                && adoptions.tryEarlyAdoption()) {
+            migration.isAdoptable(session).thenAccept(isAdoptable -> {
+                if (isAdoptable && acceptsSessions && cluster.bus().loop() instanceof EventLoop loop) {
+                    loop.execute(() -> migration.adopt(session, loop));
+                }
+            });
+        }
     }
 
     private void scheduleAdoption(Binding known) {

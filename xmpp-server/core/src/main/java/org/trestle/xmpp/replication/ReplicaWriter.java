@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
-import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -174,11 +173,6 @@ final class ReplicaWriter implements StreamManagementReplication {
     @Override
     public void whenPassedOn(Runnable task) {
         replicator.whenPassedOn(session, task);
-    }
-
-    @Override
-    public void adoptRecipient(Binding recipient) {
-        replicator.adopt(recipient);
     }
 
     @Override

@@ -15,13 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
@@ -30,6 +29,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.xmpp.custody.Custody;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.NodeReplicationStatus;
@@ -74,6 +74,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private final ReplicaStore store;
     private final ReplicaFetchBatcher batches;
     private final SharedBarrier barrier;
+    private final Custody custody;
     private final PredecessorNumbers predecessors;
     private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
     private final AtomicBoolean resyncScheduled = new AtomicBoolean();
@@ -92,12 +93,12 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private volatile boolean draining;
     private volatile boolean hasPeers;
     private volatile boolean failoverPossible;
-    private volatile Consumer<Binding> adopter = session -> {};
 
     /**
      * Creates the replicator, and registers its handlers for requests from other nodes.
      *
      * @param limits the limits on the number and size of the stanzas that are queued in one replica
+     * @param newCustody gets the barrier for the frames of all event loops
      */
     public SessionReplicator(
             Cluster cluster,
@@ -107,7 +108,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
             Timers timers,
             StreamManagementLimits limits,
             SessionMemoryBudgets memory,
-            JidPriorityClassifier priorities) {
+            JidPriorityClassifier priorities,
+            Function<SharedBarrier, Custody> newCustody) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.router = router;
@@ -115,12 +117,14 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         this.store =
                 new ReplicaStore(cluster, endpoints, fromLog, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new SharedBarrier(this::awaitPeers);
+        this.custody = newCustody.apply(barrier);
         this.batches = new ReplicaFetchBatcher(cluster.rpc(), store.transfers().cache());
         this.predecessors = new PredecessorNumbers(cluster, endpoints);
         store.scheduleCleanup();
         subscriptions = List.of(
                 cluster.standbys().onStandbyChange(this::onStandbyChanged),
                 store::close,
+                custody::close,
                 new StandbyBalancer(cluster, timers)::close);
 
         cluster.rpc().register(FETCH_SUBJECT, move -> store.transfers().fetch(text(move)));
@@ -531,35 +535,41 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         Runnable delete = () -> deleteReplica(session);
         cluster.tables()
                 .barrier()
-                .thenRun(() -> barrier.await(() -> session.onLoop(
-                        hasOwed ? () -> whenForwarded(session, session.sequenceNumber(), delete) : delete)));
+                .thenRun(() -> barrier.await(
+                        () -> session.onLoop(hasOwed ? () -> whenForwarded(session, custody.mark(), delete) : delete)));
     }
 
     /** See {@link StreamManagementReplication#whenPassedOn}. */
     void whenPassedOn(ClientSession session, Runnable task) {
         barrier.await(() -> session.onLoop(() -> {
-            CompletionStage<?> buffered = router.awaitBuffered(session.id());
+            CompletionStage<?> buffered = custody.isEnabled() ? null : router.awaitBuffered(session.id());
             if (buffered == null) {
-                task.run();
+                custody.take(session, custody.mark(), task);
             } else {
                 buffered.thenRun(() -> whenPassedOn(session, task));
             }
         }));
     }
 
-    /** Sets the task that moves a waiting session to this node. It is called on an event loop. */
-    void setAdopter(Consumer<Binding> task) {
-        adopter = task;
+    @Override
+    public CompletionStage<?> claimOwedStanzas(Endpoint endpoint) {
+        return supportsFailover() ? custody.claim(endpoint) : CompletableFuture.completedFuture(null);
     }
 
-    void adopt(Binding session) {
-        adopter.accept(session);
+    /** See {@link Custody#hasUnreplicated}. */
+    public boolean hasUnreplicatedOwedStanzas() {
+        return custody.hasUnreplicated();
+    }
+
+    /** Performs the periodic work. Called about once a second. */
+    public void tick() {
+        custody.tick();
     }
 
     @Override
     public void whenSafe(Endpoint endpoint, Runnable task) {
         if (supportsFailover()) {
-            await(barrier, endpoint, endpoint.sequenceNumber(), task);
+            await(barrier, endpoint, custody.mark(), task);
         } else {
             task.run();
         }
@@ -568,27 +578,23 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     @Override
     public void whenLoopIsSafe(Endpoint endpoint, Runnable task) {
         if (supportsFailover()) {
-            await(batcher(endpoint.loop()).barrier(), endpoint, endpoint.sequenceNumber(), task);
+            await(batcher(endpoint.loop()).barrier(), endpoint, custody.mark(), task);
         } else {
             task.run();
         }
     }
 
-    private void await(SharedBarrier frames, Endpoint endpoint, int upToNumber, Runnable task) {
-        frames.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, upToNumber, task)));
+    private void await(SharedBarrier frames, Endpoint endpoint, long mark, Runnable task) {
+        frames.await(() -> endpoint.onLoop(() -> whenForwarded(endpoint, mark, task)));
     }
 
-    /**
-     * Also waits for the endpoint's stanzas that are buffered for a recipient's failover. They exist only on this node, so
-     * they must be replayed or resent if their sender continues on another node. Otherwise its later stanzas would overtake them.
-     */
-    private void whenForwarded(Endpoint endpoint, int upToNumber, Runnable task) {
-        CompletionStage<?> forwarded =
-                endpoint.resendsUnacknowledged() ? router.awaitForwarded(endpoint.sequenceId(), upToNumber) : null;
-        if (forwarded == null) {
-            task.run();
+    /** Also waits for the endpoint's stanzas in this node's queues, until their recipients' nodes or the standby have them. */
+    private void whenForwarded(Endpoint endpoint, long mark, Runnable task) {
+        CompletionStage<?> nextCheck = custody.awaitRecipients(endpoint, mark);
+        if (nextCheck == null) {
+            custody.take(endpoint, mark, task);
         } else {
-            forwarded.thenRun(() -> await(barrier, endpoint, upToNumber, task));
+            nextCheck.thenRun(() -> await(barrier, endpoint, mark, task));
         }
     }
 

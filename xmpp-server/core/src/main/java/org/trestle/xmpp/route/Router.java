@@ -59,7 +59,6 @@ import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.route.delivery.UndeliveredStanzaPolicy;
 import org.trestle.xmpp.route.presence.PresenceBroadcaster;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceBroadcasts;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
@@ -205,8 +204,9 @@ public final class Router implements StanzaRouter {
                 this::dispatch,
                 meters,
                 hooks::lastRoomMessageOf,
-                components::awaitForwarded,
-                components::forEachWaiting);
+                dependencies.waiting(),
+                bounces,
+                components::route);
         logDispatcher = new CommittedMessageDispatcher(
                 dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
         hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
@@ -232,8 +232,9 @@ public final class Router implements StanzaRouter {
     /** If its sender has continued on another node, a buffered stanza may have been answered or overtaken there. */
     private void bufferedRecipientEnded(String session, RecipientSelectionMode recipient, Envelope envelope) {
         if (recipient != RecipientSelectionMode.EACH
-                && envelope.source() instanceof Endpoint sender
-                && sender.willResend()) {
+                && (envelope.source() instanceof Endpoint sender
+                        ? sender.willResend()
+                        : envelope.ticket().isOwed())) {
             failover.rerouteUnacknowledged(
                     envelope.stanza(), false, dependencies.timers().now(), 0, session, envelope);
         } else {
@@ -331,7 +332,7 @@ public final class Router implements StanzaRouter {
         return paths;
     }
 
-    public FailoverRouting failover() {
+    public FailoverRouter failover() {
         return failover;
     }
 

@@ -48,6 +48,9 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     private static final SessionAttribute<Boolean> HAS_REPLACED = SessionAttribute.flag("has-replaced");
 
+    /** Whether the session's next node must claim its owed stanzas. */
+    private static final SessionAttribute<Boolean> IS_OWING = SessionAttribute.flag("is-owing");
+
     private final FullJid jid;
     private volatile ConferenceUrlParameters query;
     private final Sessions sessions;
@@ -475,6 +478,21 @@ public final class ClientSession extends Endpoint implements UserSession {
     /** Keeps the client's next stanzas behind those that it has sent on the session's previous node. */
     public void continueOrderAfterMove() {
         order.continueFromOtherNode();
+        if (get(IS_OWING)) {
+            continueBehindOwedStanzas();
+        }
+    }
+
+    @Override
+    public @Nullable String acknowledgementScope() {
+        return manager.isEnabled() ? id() : null;
+    }
+
+    @Override
+    public void recordOwing(boolean isOwing) {
+        if (isResumable() && !isClosed()) {
+            set(IS_OWING, isOwing);
+        }
     }
 
     @Override

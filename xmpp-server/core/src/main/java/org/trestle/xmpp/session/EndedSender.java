@@ -12,19 +12,21 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.xmpp.endpoint.StanzaSource;
 
-/** The source of the owed stanzas of a session that has ended. Its account still pays for them, and a revocation discards them. */
+/** The source of owed stanzas whose sender has ended or is elsewhere. Its account still pays for them, and a revocation discards them. */
 public final class EndedSender implements StanzaSource {
     private final Principal principal;
+    private final Priority priority;
     private final BooleanSupplier isRevoked;
 
-    private EndedSender(Principal principal, BooleanSupplier isRevoked) {
+    public EndedSender(Principal principal, Priority priority, BooleanSupplier isRevoked) {
         this.principal = principal;
+        this.priority = priority;
         this.isRevoked = isRevoked;
     }
 
     /** Unlike the session itself, the result never leaves a stanza to another node. */
     public static EndedSender of(ClientSession session) {
-        return new EndedSender(session.principal(), session::isRevoked);
+        return new EndedSender(session.principal(), session.priority(), session::isRevoked);
     }
 
     /**
@@ -44,6 +46,7 @@ public final class EndedSender implements StanzaSource {
         CredentialRevocations revocations = new CredentialRevocations(tables);
         return new EndedSender(
                 principal,
+                principal.priority(),
                 () -> AccountIdentity.hasEnded(accountRow, tables.get(Sessions.ACCOUNTS, account))
                         || revocations.isRevoked(account, credential));
     }
@@ -55,7 +58,7 @@ public final class EndedSender implements StanzaSource {
 
     @Override
     public Priority priority() {
-        return principal.priority();
+        return priority;
     }
 
     @Override

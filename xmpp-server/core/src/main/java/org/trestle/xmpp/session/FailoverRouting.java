@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -26,22 +27,18 @@ public interface FailoverRouting {
      */
     void releaseBuffered(Binding session);
 
-    /**
-     * Returns a stage that completes when the stanzas that this node buffers for a failover, and that have this sequence
-     * ID, have reached their recipients' nodes. Returns null if there are none. Copies for a session that waits on its standby do not count.
-     * Thread-safe.
-     *
-     * @param upToNumber stanzas up to this sequence number count too while a component's node has not confirmed them
-     */
-    @Nullable
-    CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber);
+    /** Sets the task that moves a waiting session to this node, because a sender's later stanzas depend on it. It must not block. */
+    void setAdopter(Consumer<Binding> task);
 
-    /** Like {@link #awaitForwarded}, for the stanzas that are buffered for sessions only. */
-    @Nullable
-    CompletionStage<?> awaitBuffered(String sequenceId);
+    /** Returns whether a stanza of this sender waits in a queue that only this node has. Runs on the sender's event loop. */
+    boolean hasWaitingStanzas(ClientSession sender);
 
-    /** Returns the sessions that wait on a standby, and for which a stanza of this sender is buffered. Runs on its event loop. */
-    List<Binding> waitingRecipientsOf(ClientSession sender);
+    /** Returns a stage that completes when a session's next buffered stanza has reached its recipient's node, or null if there is none. */
+    @Nullable
+    CompletionStage<?> awaitBuffered(String session);
+
+    /** Adopts the sessions that wait on a standby, and for which this node has the only copy of a stanza of this sender. */
+    void adoptRecipientsOf(ClientSession sender);
 
     /** Passes on a sender's messages and IQs that no component has confirmed yet, with their numbers. Runs on its event loop. */
     void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer);

@@ -10,7 +10,8 @@ import org.trestle.xmpp.session.FailoverRouting;
 
 /**
  * Waits until {@code <resumed/>} may count every stanza that a detached session has received. Each of them must be settled, or
- * certain to be even if the session ends and its node fails. The wait never lasts until a recipient returns:
+ * certain to be even if the session ends and its node fails. The wait never lasts until a recipient returns, because the standby
+ * takes custody of the stanzas that wait. Below the feature level of custody, two other rules ensure that:
  *
  * <ul>
  *   <li>A recipient's session that waits on its standby is adopted, and then takes its stanzas.
@@ -81,7 +82,7 @@ final class PendingResumption {
         if (isObsolete()) {
             result.complete(true);
         } else if (!result.isDone()) {
-            router.waitingRecipientsOf(session).forEach(stream.replication()::adoptRecipient);
+            router.adoptRecipientsOf(session);
             scheduleCheck();
         }
     }

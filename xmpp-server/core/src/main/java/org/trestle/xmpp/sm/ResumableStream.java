@@ -113,6 +113,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         mode = Mode.ENABLED;
         inbound.startCounting();
+        if (session.stream().leaseRequest() != null) {
+            session.continueBehindOwedStanzas(); // The previous instance may have left as soon as its stanzas were
+            // acknowledged.
+        }
         if (!resume || session.stream().leftDuringLogin() || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }
@@ -138,7 +142,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     public int finalCount() {
         boolean mayLoseStanza = isResumable()
                 && !session.isNodeAcceptingSessions()
-                && shared.failover().awaitForwarded(session.sequenceId(), inbound.sequenceNumber()) != null;
+                && shared.failover().hasWaitingStanzas(session);
         return mayLoseStanza ? inbound.notBelowReported(inbound.delivered()) : handled();
     }
 

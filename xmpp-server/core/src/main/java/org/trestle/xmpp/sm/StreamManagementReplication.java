@@ -3,7 +3,6 @@ package org.trestle.xmpp.sm;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
@@ -48,11 +47,11 @@ public interface StreamManagementReplication extends SessionReplication {
     /** Replicates that the stanza with this number is owed. */
     void replicateOwed(ReplayJournal journal, int number);
 
-    /** Runs a task when the handled stanzas have reached their recipients' nodes, except for those that wait for a component. */
+    /**
+     * Runs a task when the handled stanzas have reached their recipients' nodes, or the standby has custody of them. Below the feature level
+     * of custody, those that wait for a component are not awaited.
+     */
     void whenPassedOn(Runnable task);
-
-    /** Moves a session that waits on its standby to this node, because this session's resumption depends on it. */
-    void adoptRecipient(Binding recipient);
 
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();

@@ -2,16 +2,20 @@ package org.trestle.xmpp.endpoint;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.route.bus.Envelope;
 
 final class SessionMemoryBudgetsTest {
     private static final String GATEWAY = "irc.trestle.test";
@@ -33,6 +37,30 @@ final class SessionMemoryBudgetsTest {
 
     private RoutingCharge charge(Message message, Priority sender) {
         return budgets.tryAcquireRouting(message, null, sender, 0, Long.MAX_VALUE);
+    }
+
+    /** Queues stanzas for one recipient until one is refused, and returns the size of the queue. */
+    private long fillQueue(Message message) {
+        Envelope envelope = new Envelope(message, null, 0, "", 0);
+        long bytes = 0;
+        for (RoutingCharge charge = envelope.tryCharge(budgets, bytes, Integer.MAX_VALUE);
+                charge != null;
+                charge = envelope.tryCharge(budgets, bytes, Integer.MAX_VALUE)) {
+            bytes += charge.bytes();
+        }
+        return bytes;
+    }
+
+    @Test
+    void longQueuesLeaveRoomForOtherRecipientsAndForPendingCommits() {
+        Message message = message("nick@irc.trestle.test", "alice@trestle.test");
+        long first = fillQueue(message);
+        for (int recipient = 0; recipient < 3; recipient++) {
+            assertTrue(fillQueue(message) < first);
+        }
+
+        assertNotNull(new Envelope(message, null, 0, "", 0).tryCharge(budgets, 0, Integer.MAX_VALUE));
+        assertTrue(budgets.admitsPending(Principal.gateway(GATEWAY)));
     }
 
     @ParameterizedTest

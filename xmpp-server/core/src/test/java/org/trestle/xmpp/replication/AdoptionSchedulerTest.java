@@ -1,6 +1,8 @@
 package org.trestle.xmpp.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +47,29 @@ final class AdoptionSchedulerTest {
         }
         timers.advance(AdoptionScheduler.MAX_DELAY);
         assertEquals(List.of(expected), adoptionSeconds, condition);
+    }
+
+    @Test
+    void onlyAStormLimitsEarlyAdoptions() {
+        assertTrue(scheduler.tryEarlyAdoption());
+        assertTrue(scheduler.tryEarlyAdoption());
+        move(AdoptionScheduler.STORM_RESUMPTIONS);
+
+        assertTrue(scheduler.tryEarlyAdoption());
+        move(AdoptionScheduler.MOVES_PER_EARLY_ADOPTION - 1);
+        assertFalse(scheduler.tryEarlyAdoption());
+        move(1);
+        assertTrue(scheduler.tryEarlyAdoption());
+        assertFalse(scheduler.tryEarlyAdoption());
+
+        timers.advance(Duration.ofSeconds(2));
+        assertTrue(scheduler.tryEarlyAdoption());
+    }
+
+    private void move(int sessions) {
+        for (int i = 0; i < sessions; i++) {
+            scheduler.moved("s" + i);
+        }
     }
 
     @Test

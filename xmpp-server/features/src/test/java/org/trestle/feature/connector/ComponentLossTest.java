@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -134,7 +135,8 @@ final class ComponentLossTest {
     }
 
     @Test
-    void aStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
+    void withoutCustodyAStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
         cluster.settle();
@@ -168,7 +170,8 @@ final class ComponentLossTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
-    void aStanzaForAConnectionThatIsClosingIsNotAcknowledged(int node) throws Exception {
+    void withoutCustodyAStanzaForAConnectionThatIsClosingIsNotAcknowledged(int node) throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
         alice.enable(true, 0);
         Peer active = cluster.node(node).component("cb1");
         write(alice, 1, 1);
@@ -205,7 +208,9 @@ final class ComponentLossTest {
     }
 
     @Test
-    void aBridgeThatDoesNotReadDelaysAcknowledgementsUntilAnotherConnectionHasTheStanza() throws Exception {
+    void withoutCustodyABridgeThatDoesNotReadDelaysAcknowledgementsUntilAnotherConnectionHasTheStanza()
+            throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
         alice.enable(true, 0);
         Peer hung = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 1);

@@ -42,8 +42,6 @@ public final class CallPatches {
                                     .map(op -> new Change.Op(op.table(), op.key(), op.value(), op.delete(), Change.ANY))
                                     .toList())),
             result(Defect.QUEUE_SWITCHES_EARLY, "ComponentQueue", "sendNext", "isTransferTo", true),
-            result(Defect.QUEUE_ACKNOWLEDGES_WAITING, "ComponentQueue", "delaysAcknowledgement", "contains", false),
-            result(Defect.OWED_REPLICA_DELETED, "ReplicaWriter", "stopAfterRerouting", "hasOwed", false),
             result(Defect.MOVE_FORGETS_DIRECTED_PRESENCE, "SessionReplicaConverter", "restore", "directed", Set.of()),
             new Patch(
                     Defect.NO_COMMIT_CHAIN,

@@ -44,14 +44,18 @@ public enum Defect {
     FRAMES_NOT_RESENT("NoLossRule"),
     /** A resumption waits until an absent component has confirmed its stanzas. */
     RESUMPTION_AWAITS_COMPONENT("ResumptionRule"),
-    /** A resumption counts a stanza that the standby does not know to be owed. */
-    OWED_NOT_REPLICATED("NoLossRule: .* from dave.* to bridge "),
+    /** An acknowledgement waits for the stanza's recipient. */
+    NO_CUSTODY("LivenessRule"),
+    /** A sender's stanzas wait until the standby adopts a session on which their order depends. */
+    NO_EARLY_ADOPTION("LivenessRule"),
+    /** An owed stanza is acknowledged, although the standby does not get it. */
+    OWED_NOT_REPLICATED("NoLossRule"),
+    /** A sender continues on another node without copies of its owed stanzas. */
+    OWED_NOT_CLAIMED("OrderingRule"),
     /** The stanzas of an ended session leave their component's queue. */
     OWED_DISCARDED_AT_END("NoLossRule: .* from dave.* to bridge "),
-    /** The replica of an ended session is deleted while its owed stanzas wait. */
-    OWED_REPLICA_DELETED("NoLossRule: .* from dave.* to bridge "),
-    /** A standby does not route the owed stanzas of an ended session whose node has failed. */
-    OWED_NOT_ROUTED("NoLossRule: .* from dave.* to bridge "),
+    /** A standby does not take over the owed stanzas of a lost node. */
+    OWED_NOT_ROUTED("NoLossRule"),
     /** A second device gets no copies of direct messages. */
     NO_CARBONS("CarbonRule"),
     /** A sender's stanzas do not wait when they change between the bus and the log. */

@@ -25,10 +25,14 @@ public enum Mechanism {
     STANZA_REPLAYED(uses("start", "ClientSession", "replay")),
     /** The log has accepted a message that the replica lacks. */
     MESSAGE_FOUND_IN_LOG(uses("add", "ReplayJournal", "reconcileWithLog")),
-    /** A resumption counts a stanza that waits for a component. */
-    STANZA_OWED(returns(true, "ReplayJournal", "owe")),
-    /** A resumption makes its node adopt the session of a recipient. */
-    RECIPIENT_ADOPTED(enters("ReplicaWriter", "adoptRecipient")),
+    /** A stanza that waits for its recipient is replicated, so that it can be acknowledged. */
+    STANZA_OWED(uses("put", "Custody", "owe")),
+    /** A standby takes over the owed stanzas of a lost node. */
+    OWED_STANZA_TAKEN_OVER(uses("execute", "Custody", "takeOver")),
+    /** A sender's next connection gets copies of its owed stanzas. */
+    OWED_STANZA_CLAIMED(enters("Custody", "sourceAfterClaim")),
+    /** A node adopts the session of a recipient on which a sender's later stanzas depend. */
+    RECIPIENT_ADOPTED(returns(true, "AdoptionScheduler", "tryEarlyAdoption")),
     /** A commit is rejected because its session or its node has lost the right to it. */
     COMMIT_FENCED(returns(false, "ClusterState", "isFromOwner")),
     /** A stanza that another server resends gets the number of its first copy. */
@@ -52,8 +56,8 @@ public enum Mechanism {
     /** An unconfirmed stanza is queued for a component's next connection. */
     COMPONENT_STANZA_RESENT(uses("addFirst", "ComponentQueue", "rewind")),
 
-    /** A sender is not acknowledged while its stanza waits for a component. */
-    ACKNOWLEDGEMENT_AWAITS_COMPONENT(returns(true, "ComponentQueue", "delaysAcknowledgement")),
+    /** An acknowledgement gives the recipient of a queued stanza time to confirm it. */
+    ACKNOWLEDGEMENT_AWAITS_RECIPIENT(uses("pause", "Custody", "awaitRecipients")),
 
     /** A stanza waits so that it does not overtake one of the same sender. */
     STANZA_AWAITS_EARLIER_ONE(returns(false, "SenderStanzaSequencer", "mayStart")),

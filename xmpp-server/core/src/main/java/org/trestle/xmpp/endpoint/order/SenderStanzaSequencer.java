@@ -23,7 +23,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 
 /**
  * Keeps the stanzas of one incoming stream in order (RFC 6120 10.1), whichever {@link StanzaPath} they take. A stanza
- * waits in five cases:
+ * waits in six cases:
  *
  * <ol>
  *   <li>An earlier change of its sender has not finished. A change has finished when every stage has completed for
@@ -34,6 +34,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
  *       the same recipient over the bus.
  *   <li>It needs a commit, and the stream awaits its turn in the {@link CommitAdmission}.
  *   <li>It is not a query, and neither the standby has accepted it, nor may the log accept it.
+ *   <li>The sender has continued from another connection, and its acknowledged stanzas that still wait are being fetched.
  * </ol>
  *
  * <p>Consecutive messages on one path therefore never wait for each other. The {@link Scope} decides which later stanzas
@@ -217,6 +218,7 @@ public final class SenderStanzaSequencer {
     private CommitAdmission.@Nullable Share share;
 
     private boolean awaitingTurn;
+    private int unfinishedClaims;
     private boolean handlingMessage;
     private boolean hasFinishedCommit;
 
@@ -282,6 +284,17 @@ public final class SenderStanzaSequencer {
         logKeys.add(null);
         logIndex = paths.appliedIndex();
         logAddressees = null;
+    }
+
+    /** Makes all stanzas wait until a stage has completed, which queues earlier ones of the same sender. */
+    public void awaitFirst(CompletionStage<?> queued) {
+        if (!queued.toCompletableFuture().isDone()) {
+            unfinishedClaims++;
+            after(queued, () -> {
+                unfinishedClaims--;
+                busKeys.add(null);
+            });
+        }
     }
 
     /** Returns the position of the stanza being handled if it had to wait, and otherwise null. */
@@ -357,7 +370,8 @@ public final class SenderStanzaSequencer {
 
     /** Returns whether the stanza can be handled now. If not, {@link #advance} will run when that may have changed. */
     private boolean mayStart(Stanza stanza, @Nullable List<Jid> keys, StanzaPath path) {
-        if ((awaitingTurn && path.mayCommit())
+        if (unfinishedClaims > 0
+                || (awaitingTurn && path.mayCommit())
                 || (emptyRoomsMustWait() && isForEmptyRoom(stanza, path, keys))
                 || (!changes.isEmpty() && awaitsChange(stanza, keys))) {
             return false;

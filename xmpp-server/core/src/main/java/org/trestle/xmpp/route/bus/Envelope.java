@@ -24,6 +24,7 @@ import org.trestle.xmpp.session.ClientSession;
  * @param session the sender's session ID, or empty if it has none
  * @param sequenceNumber the sender's sequence number, or 0 if duplicates are not filtered
  * @param receipt confirms the stanza to the component's queue that keeps it; null if no queue does
+ * @param ticket that of an earlier queue, which the next one shares; it does not outlast a change of the route
  */
 public record Envelope(
         Stanza stanza,
@@ -32,13 +33,25 @@ public record Envelope(
         String session,
         int sequenceNumber,
         boolean mayBeResent,
-        @Nullable Runnable receipt)
+        @Nullable Runnable receipt,
+        QueueTicket ticket)
         implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
     public static final int MAX_HOPS = 3;
 
     /** The room beyond a queue's limit for the stanzas that {@linkplain #mustArrive must arrive}. */
     public static final long QUEUE_RESERVE_BYTES = 1 << 20;
+
+    public Envelope(
+            Stanza stanza,
+            @Nullable StanzaSource source,
+            int hops,
+            String session,
+            int sequenceNumber,
+            boolean mayBeResent,
+            @Nullable Runnable receipt) {
+        this(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, QueueTicket.NONE);
+    }
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
         this(stanza, source, hops, session, sequenceNumber, false, null);
@@ -114,6 +127,10 @@ public record Envelope(
         return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, confirmation);
     }
 
+    public Envelope withTicket(QueueTicket other) {
+        return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, other);
+    }
+
     /** Returns the {@code to} address, which every routed stanza has. */
     public Jid recipient() {
         return recipient(stanza);
@@ -150,10 +167,18 @@ public record Envelope(
                 : stanza;
     }
 
-    /** Charges this stanza to the routing budget, for a queue of this size and limit. Returns null if it does not fit. */
+    /** Charges this stanza to a budget, for one recipient's queue of this size and limit. Returns null if it does not fit. */
     public @Nullable RoutingCharge tryCharge(SessionMemoryBudgets memory, long queuedBytes, long maxQueuedBytes) {
-        return memory.tryAcquireRouting(
-                stanza, source, priority(), queuedBytes, maxQueuedBytes + (mustArrive() ? QUEUE_RESERVE_BYTES : 0));
+        boolean mustArrive = mustArrive();
+        RoutingCharge charge = memory.admitsBacklog(queuedBytes + stanza.footprint(), mustArrive)
+                ? memory.tryAcquireQueued(
+                        stanza,
+                        source,
+                        priority(),
+                        queuedBytes,
+                        maxQueuedBytes + (mustArrive ? QUEUE_RESERVE_BYTES : 0))
+                : null;
+        return charge == null && ticket.isOwed() ? memory.tryAcquireOwed(stanza) : charge;
     }
 
     /** Returns whether nobody would learn of the stanza's refusal. An anonymous sender gets no such protection. */

@@ -17,7 +17,7 @@ public enum RecipientSelectionMode {
 
     private static final RecipientSelectionMode[] ALL = values();
 
-    static RecipientSelectionMode of(int ordinal) {
+    public static RecipientSelectionMode of(int ordinal) {
         return ALL[ordinal];
     }
 }

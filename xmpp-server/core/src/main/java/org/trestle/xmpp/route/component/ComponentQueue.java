@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route.component;
 
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -9,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.jid.Jid;
@@ -20,14 +21,18 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
+import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.pool.PoolDecision;
 import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.QueueSequence;
+import org.trestle.xmpp.route.bus.QueueTicket;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
@@ -40,6 +45,7 @@ import org.trestle.xmpp.session.ClientSession;
  * changes. A pool has a queue for each call. Confined to the event loop.
  */
 final class ComponentQueue {
+    /** The limit while the queue waits for a connection. A component that reads slowly has that of any stream. */
     private static final long MAX_BYTES = 32 << 20;
 
     /** How long a connection that is no longer the active one may take to confirm its next stanza. */
@@ -49,12 +55,16 @@ final class ComponentQueue {
     record Services(
             ComponentConnectionSelector connections,
             ComponentTransfers transfers,
+            QueueSequence sequence,
+            WaitingStanzas waiting,
             OpenRequestTracker requests,
             SessionMemoryBudgets memory,
             StanzaBouncer bounces,
             BridgeHandover handover,
             PoolRouter pools,
-            LocalDomains domains) {}
+            LocalDomains domains,
+            SessionLimits limits,
+            Timers timers) {}
 
     private static final class Entry {
         /** The stanza with its sender's sequence number, if it has one. */
@@ -64,6 +74,8 @@ final class ComponentQueue {
         final Envelope numbered;
 
         final RoutingCharge charge;
+        final QueueTicket ticket;
+        final long sinceNanos;
         boolean wasSent;
 
         /** What must complete before a pool's stanza can be sent, or null. */
@@ -74,18 +86,28 @@ final class ComponentQueue {
         @Nullable
         CompletableFuture<Boolean> isDuplicate;
 
-        Entry(Envelope envelope, Envelope numbered, RoutingCharge charge) {
+        Entry(Envelope envelope, Envelope numbered, RoutingCharge charge, QueueTicket ticket, long sinceNanos) {
+            this.ticket = ticket;
+            this.sinceNanos = sinceNanos;
             this.numbered = numbered;
             this.envelope = envelope;
             this.charge = charge;
         }
 
-        /** Returns whether the sender continues on another node, which sends the stanza again. */
+        /** Returns whether another node sends the stanza again, because the sender continues there or that node has taken it over. */
         boolean willBeResent() {
+            if (ticket.isOwed()) {
+                return ticket.isTakenOver();
+            }
             return (envelope.sequenceNumber() != 0 || envelope.stanza() instanceof Presence)
                     && envelope.source() instanceof Endpoint sender
                     && sender.willResend()
                     && !mayBeOwed();
+        }
+
+        /** A sender that has left may have claimed a copy from the standby, without this node's knowledge. */
+        boolean mayArrive() {
+            return wasSent || (ticket.isOwed() && envelope.source() instanceof Endpoint sender && sender.willResend());
         }
 
         /** An ended session has no next node, and its standby does nothing if this node regains its quorum in time. */
@@ -112,6 +134,7 @@ final class ComponentQueue {
     private final Services services;
     private final Deque<Entry> unconfirmed = new ArrayDeque<>();
     private final Deque<Entry> unsent = new ArrayDeque<>();
+    private final Runnable collectReceipts = this::removeConfirmed;
 
     /** The sequence IDs of the unsent stanzas. */
     private final Set<String> waitingSenders = new HashSet<>();
@@ -137,10 +160,14 @@ final class ComponentQueue {
     /** Appends a stanza, and sends it unless it has to wait. Returns it to its sender if there is no room. */
     void add(Envelope envelope) {
         removeConfirmed();
-        RoutingCharge charge = envelope.tryCharge(services.memory, bytes, MAX_BYTES);
+        boolean awaitsOnlyReader = unsent.isEmpty() && !unconfirmed.isEmpty();
+        RoutingCharge charge = envelope.tryCharge(
+                services.memory, bytes, awaitsOnlyReader ? services.limits.maxExcessBytes() : MAX_BYTES);
         if (charge != null) {
             bytes += charge.bytes();
-            unsent.add(new Entry(envelope, services.transfers.numbered(envelope), charge));
+            Envelope numbered = services.sequence.numbered(envelope);
+            QueueTicket ticket = services.waiting.add(envelope, numbered, null, loop, collectReceipts);
+            unsent.add(new Entry(envelope, numbered, charge, ticket, services.timers.nanos()));
             advance();
             if (!unsent.isEmpty()) {
                 waitingSenders.add(envelope.session());
@@ -187,7 +214,7 @@ final class ComponentQueue {
         Entry next = unsent.element();
         if (next.willBeResent() || next.isRevoked()) {
             services.requests.onLeftToSender(next.envelope);
-            release(unsent.remove());
+            release(unsent.remove(), null).release();
             return true;
         }
         if (services.pools.isPool(domain)) {
@@ -251,9 +278,14 @@ final class ComponentQueue {
     /** Returns the oldest unsent stanza, or discards it if the error is null. The result is always true. */
     private boolean refuseNext(@Nullable StanzaError error) {
         Entry refused = unsent.remove();
-        release(refused);
-        if (error != null) {
-            services.bounces.bounce(refused.envelope, refused.wasSent ? StanzaBouncer.COMPONENT_LOST : error);
+        QueueTicket ticket = release(refused, null);
+        if (error == null) {
+            ticket.release();
+        } else {
+            ticket.refuse(
+                    refused.mayArrive() ? StanzaBouncer.COMPONENT_LOST : error,
+                    task -> ComponentRouter.execute(loop, task),
+                    qualified -> services.bounces.bounce(refused.envelope, qualified));
         }
         return true;
     }
@@ -264,8 +296,8 @@ final class ComponentQueue {
                 return false;
             }
             if (!services.transfers.admits(connection, next.envelope)) {
-                refuse(release(unsent.remove()), StanzaBouncer.QUEUE_FULL);
-                return true;
+                hasUnreportedLoss |= next.envelope.mustArrive();
+                return refuseNext(StanzaBouncer.QUEUE_FULL);
             }
             if (send(connection)) {
                 return true;
@@ -319,20 +351,17 @@ final class ComponentQueue {
 
     private void removeConfirmed() {
         while (transfer != null && transfer.removeReceipt()) {
-            release(unconfirmed.remove(), transfer.to());
+            release(unconfirmed.remove(), transfer.to()).release();
             secondsWithoutReceipt = 0;
         }
     }
 
-    private Envelope release(Entry entry) {
-        return release(entry, null);
-    }
-
-    private Envelope release(Entry entry, @Nullable ComponentConnectionEntry receiver) {
+    /** Frees the memory of a stanza that has left the queue. The caller must give up the ticket. */
+    private QueueTicket release(Entry entry, @Nullable ComponentConnectionEntry receiver) {
         services.requests.onLeftQueue(entry.envelope, receiver);
         bytes -= entry.charge.bytes();
         entry.charge.release();
-        return entry.envelope;
+        return entry.ticket;
     }
 
     /** Makes the unconfirmed stanzas the next ones to be sent. */
@@ -352,34 +381,6 @@ final class ComponentQueue {
         secondsWithoutReceipt = 0;
     }
 
-    /** Returns whether the sender's stanzas up to this number must not be acknowledged, because one of them is queued. */
-    boolean delaysAcknowledgement(String sequenceId, int upToNumber) {
-        removeConfirmed();
-        if (waitingSenders.contains(sequenceId)) {
-            return true;
-        }
-        for (Entry entry : unconfirmed) {
-            if (entry.envelope.session().equals(sequenceId)) {
-                int number = entry.envelope.sequenceNumber();
-                return number == 0 || number - upToNumber <= 0;
-            }
-        }
-        return false;
-    }
-
-    /** Passes on a sender's numbered messages and IQs. Its presence is left out, because it ends with its session. */
-    void forEachOf(String sequenceId, ObjIntConsumer<Stanza> consumer) {
-        removeConfirmed();
-        for (Deque<Entry> entries : List.of(unconfirmed, unsent)) {
-            for (Entry entry : entries) {
-                Envelope envelope = entry.envelope;
-                if (envelope.sequenceId().equals(sequenceId) && !(envelope.stanza() instanceof Presence)) {
-                    consumer.accept(envelope.stanza(), envelope.sequenceNumber());
-                }
-            }
-        }
-    }
-
     boolean hasUnsent(String session, Predicate<Stanza> matches) {
         return waitingSenders.contains(session)
                 && unsent.stream()
@@ -393,9 +394,15 @@ final class ComponentQueue {
         unsent.forEach(each -> consumer.accept(each.envelope.session()));
     }
 
-    long size() {
+    ComponentBacklog backlog() {
         removeConfirmed();
-        return (long) unconfirmed.size() + unsent.size();
+        Entry oldest = unconfirmed.isEmpty() ? unsent.peek() : unconfirmed.peek();
+        return oldest == null
+                ? ComponentBacklog.NONE
+                : new ComponentBacklog(
+                        (long) unconfirmed.size() + unsent.size(),
+                        bytes,
+                        Duration.ofNanos(services.timers.nanos() - oldest.sinceNanos));
     }
 
     /** Applies the timeouts, and returns whether the queue is empty and can be discarded. Called about once a second. */

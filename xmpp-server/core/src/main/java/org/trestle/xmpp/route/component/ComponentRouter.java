@@ -3,7 +3,6 @@ package org.trestle.xmpp.route.component;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -11,12 +10,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.Retry;
-import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
@@ -31,6 +26,7 @@ import org.trestle.xmpp.route.bus.ComponentDeliveryAckSender;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.QueueSequence;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
@@ -44,10 +40,9 @@ import org.trestle.xmpp.route.delivery.StanzaDispatcher;
  * acknowledgements, so a plain connection does that when it has written the stanza to its socket. Thread-safe.
  */
 public final class ComponentRouter implements ComponentDelivery, ClusterSessionDirectory.Listener {
-    private static final Duration FORWARDING_CHECK_INTERVAL = Duration.ofMillis(100);
 
     private final Cluster cluster;
-    private final Timers timers;
+
     private final RoutingFrameSender link;
     private final DrainingNodes draining;
     private final ComponentDeliveryAckSender receipts;
@@ -66,7 +61,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             StanzaBouncer bounces,
             RouteMeters meters) {
         this.cluster = parts.cluster();
-        this.timers = parts.timers();
+
         this.link = link;
         draining = new DrainingNodes(cluster.tables());
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
@@ -75,12 +70,16 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         services = new ComponentQueue.Services(
                 connections,
                 transfers,
+                new QueueSequence(),
+                parts.waiting(),
                 requests,
                 parts.memory(),
                 bounces,
                 parts.handover(),
                 parts.pools(),
-                parts.domains());
+                parts.domains(),
+                parts.limits(),
+                parts.timers());
         subscriptions = List.of(
                 cluster.directory().listen(this),
                 cluster.onServing(this::onServingChanged),
@@ -105,22 +104,6 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         queues.computeIfAbsent(loop, first -> new LoopQueues(loop, services)).add(domain, envelope);
     }
 
-    /**
-     * Returns a stage that completes when the caller should ask again, or null if no stanza of the sender may have to go
-     * from this node to a component's next connection. Must be called on the sender's event loop.
-     */
-    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
-        for (Map.Entry<EventExecutor, LoopQueues> ofLoop : queues.entrySet()) {
-            if (ofLoop.getKey().inEventLoop()
-                    && ofLoop.getValue()
-                            .ofSender(sequenceId)
-                            .anyMatch(queue -> queue.delaysAcknowledgement(sequenceId, upToNumber))) {
-                return Retry.pause(timers, FORWARDING_CHECK_INTERVAL);
-            }
-        }
-        return null;
-    }
-
     /** Returns whether a matching stanza of a session has yet to be sent. Must be called on that session's event loop. */
     public boolean queues(String session, Predicate<Stanza> matches) {
         return queues.entrySet().stream()
@@ -129,20 +112,11 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
                 .anyMatch(queue -> queue.hasUnsent(session, matches));
     }
 
-    /** Passes on a sender's unconfirmed messages and IQs, with their numbers. Must be called on the sender's event loop. */
-    public void forEachWaiting(String sequenceId, ObjIntConsumer<Stanza> consumer) {
-        queues.forEach((loop, ofLoop) -> {
-            if (loop.inEventLoop()) {
-                ofLoop.ofSender(sequenceId).forEach(queue -> queue.forEachOf(sequenceId, consumer));
-            }
-        });
-    }
-
     @Override
     public CompletionStage<Long> backlog(String domain) {
         return queues.entrySet().stream()
-                .map(ofLoop ->
-                        CompletableFuture.supplyAsync(() -> ofLoop.getValue().size(domain), ofLoop.getKey()))
+                .map(ofLoop -> CompletableFuture.supplyAsync(
+                        () -> ofLoop.getValue().backlog(domain).stanzas(), ofLoop.getKey()))
                 .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
     }
 

@@ -65,9 +65,7 @@ final class ComponentTransfers {
     /** Distinguishes the IDs of this process's transfers from those of earlier processes on this node. */
     private final int processId = ThreadLocalRandom.current().nextInt();
 
-    private final String queueName = Integer.toUnsignedString(processId, Character.MAX_RADIX);
     private final AtomicInteger lastTransferNumber = new AtomicInteger();
-    private final AtomicInteger lastStanzaNumber = new AtomicInteger();
 
     /** How often this node has recovered from fencing. */
     private final AtomicInteger recoveries = new AtomicInteger();
@@ -77,20 +75,6 @@ final class ComponentTransfers {
     ComponentTransfers(RoutingFrameSender link, StanzaDispatcher delivery) {
         this.link = link;
         this.delivery = delivery;
-    }
-
-    /** Numbers a stanza that has no sequence number of its sender, so that a connector can recognize a duplicate. */
-    Envelope numbered(Envelope envelope) {
-        if (envelope.sequenceNumber() != 0) {
-            return envelope;
-        }
-        int number = lastStanzaNumber.updateAndGet(last -> last == -1 ? 1 : last + 1);
-        return new Envelope(
-                envelope.stanza(),
-                envelope.source(),
-                envelope.hops(),
-                envelope.sequence().inQueue(queueName).text(),
-                number);
     }
 
     /** @param onReceipt runs on any thread after {@link Transfer#reportNextReceipt} */

@@ -19,7 +19,7 @@ final class LoopQueues {
     private final Map<String, ComponentQueue> ofComponents = new HashMap<>();
     private final Map<PoolRouter.QueueKey, ComponentQueue> ofPools = new LinkedHashMap<>();
 
-    /** The queues of pools that may have a sender's stanzas, so that an acknowledgement need not look at all calls. */
+    /** The queues of pools that may have a sender's stanzas, so that a search for them need not look at all calls. */
     private final Map<String, Set<ComponentQueue>> bySender = new HashMap<>();
 
     LoopQueues(EventExecutor loop, ComponentQueue.Services services) {
@@ -53,14 +53,14 @@ final class LoopQueues {
                 : Stream.concat(ofComponents.values().stream(), inPools.stream());
     }
 
-    long size(String domain) {
+    ComponentBacklog backlog(String domain) {
         return Stream.concat(
                         Stream.ofNullable(ofComponents.get(domain)),
                         ofPools.entrySet().stream()
                                 .filter(each -> each.getKey().domain().equals(domain))
                                 .map(Map.Entry::getValue))
-                .mapToLong(ComponentQueue::size)
-                .sum();
+                .map(ComponentQueue::backlog)
+                .reduce(ComponentBacklog.NONE, ComponentBacklog::plus);
     }
 
     void advance() {

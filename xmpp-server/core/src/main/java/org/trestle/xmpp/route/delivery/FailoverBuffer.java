@@ -1,8 +1,8 @@
 package org.trestle.xmpp.route.delivery;
 
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -27,11 +28,15 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.xmpp.custody.BufferedRecipient;
+import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.QueueSequence;
+import org.trestle.xmpp.route.bus.QueueTicket;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
@@ -49,6 +54,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The buffer limit of one event loop for one session. */
     private static final long MAX_SESSION_BYTES = 8 << 20;
 
+    /** A recipient that is resuming at the same time usually needs less than this, and then moves only once. */
+    private static final Duration ADOPTION_DELAY = Duration.ofMillis(250);
+
     /** Receives the stanzas that are released from the buffer. */
     public interface Listener {
         void deliver(Binding to, RecipientSelectionMode recipient, Envelope envelope);
@@ -65,11 +73,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private static final class SessionQueue {
         final Queue<BufferedStanza> all = new ArrayDeque<>();
         final Set<Jid> senders = new HashSet<>();
-        final Set<String> sequenceIds = new HashSet<>();
-        final CompletableFuture<Void> released = new CompletableFuture<>();
 
-        /** Completes when other nodes have also acknowledged the released stanzas. */
-        final CompletableFuture<Void> forwarded = new CompletableFuture<>();
+        final CompletableFuture<Void> released = new CompletableFuture<>();
 
         final Binding recipient;
         final boolean isForService;
@@ -77,6 +82,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
         /** Whether a stanza has come from another node or was returned. Such a stanza does not wait for a move to settle. */
         boolean hasRelayed;
+
+        /** Whether a later stanza on another path waits for this queue, so that the session must not wait for its client. */
+        boolean needsAdoption;
 
         SessionQueue(Binding recipient, boolean isForService) {
             this.recipient = recipient;
@@ -106,8 +114,9 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     private final Set<String> overrun = ConcurrentHashMap.newKeySet();
     private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
 
-    /** For each sequence ID with buffered stanzas, a stage that completes when they have all been forwarded. */
-    private final Map<String, CompletableFuture<Void>> unforwarded = new ConcurrentHashMap<>();
+    private final WaitingStanzas waiting;
+    private final QueueSequence sequence = new QueueSequence();
+    private volatile Consumer<Binding> adopter = session -> {};
 
     /**
      * @param sendersOf returns the real addresses behind the {@code from} of a message, which may be an occupant JID
@@ -123,6 +132,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         this.sendersOf = sendersOf;
         this.listener = listener;
         this.timers = dependencies.timers();
+        this.waiting = dependencies.waiting();
     }
 
     /**
@@ -146,7 +156,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         EventExecutor loop = bus.loop();
         if (!loop.inEventLoop()) {
             if (mustWait) {
-                loop.execute(() -> redeliver(to, recipient, envelope));
+                loop.execute(() -> redeliver(BufferedRecipient.of(to, recipient), envelope));
             }
             return mustWait;
         }
@@ -188,7 +198,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         loopBuffer.bytes += size;
         queue.bytes += size;
         queue.hasRelayed |= envelope.hops() > 0;
-        queue.all.add(new BufferedStanza(recipient, envelope, charge));
+        queue.all.add(new BufferedStanza(recipient, withTicket(to, recipient, envelope, loop), charge));
         Jid from = envelope.stanza().from();
         if ((queue.isForService || !to.waiting() || envelope.stanza() instanceof Message) && from != null) {
             for (Jid sender : sendersOf.apply(from)) {
@@ -198,11 +208,6 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                         .computeIfAbsent(sender, first -> new LinkedHashSet<>())
                         .add(queue);
             }
-        }
-        String sequenceId = awaitingSequenceOf(to, recipient, envelope);
-        if (!sequenceId.isEmpty() && queue.sequenceIds.add(sequenceId)) {
-            CompletableFuture<Void> all = unforwarded.merge(sequenceId, queue.forwarded, CompletableFuture::allOf);
-            all.thenRun(() -> unforwarded.remove(sequenceId, all));
         }
         loopBuffer.bySession.put(to.session(), queue);
         buffersByLoop.put(loop, loopBuffer);
@@ -222,20 +227,26 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
                 || (envelope.hops() > 1 && !to.node().equals(self.get()) && endpoints.isBeingReplaced(to));
     }
 
-    /**
-     * Returns the sequence whose acknowledgement must wait for a buffered stanza, or an empty string. A copy of a presence
-     * for a session that waits on its standby does not count, unless it is unavailable: nothing else would end the directed presence of a
-     * session that continues.
-     */
-    private static String awaitingSequenceOf(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
-        if (envelope.stanza() instanceof Presence presence
-                && presence.type() == Presence.Type.UNAVAILABLE
-                && envelope.source() instanceof ClientSession sender) {
-            return sender.id();
+    /** Returns the envelope to buffer, with the ticket that the buffer must release. */
+    private Envelope withTicket(Binding to, RecipientSelectionMode recipient, Envelope envelope, EventExecutor loop) {
+        if (!envelope.ticket().isOwed() && !needsCustody(to, recipient, envelope)) {
+            return envelope.withTicket(QueueTicket.NONE);
         }
-        boolean isExempt =
-                recipient == RecipientSelectionMode.EACH && to.waiting() && !(envelope.stanza() instanceof Message);
-        return isExempt ? "" : envelope.sequenceId();
+        // The number of a presence tells its recipient that it was directed.
+        Envelope numbered = envelope.stanza() instanceof Presence ? envelope : sequence.numbered(envelope);
+        return numbered.withTicket(
+                waiting.add(envelope, numbered, BufferedRecipient.of(to, recipient), loop, () -> {}));
+    }
+
+    /**
+     * Returns whether a buffered stanza must not be acknowledged while only this node has it. A copy of a presence for a session that waits
+     * on its standby does not count, unless it is unavailable: nothing else would end the directed presence of a session that continues.
+     */
+    private static boolean needsCustody(Binding to, RecipientSelectionMode recipient, Envelope envelope) {
+        boolean isRepeatable = envelope.stanza() instanceof Presence presence
+                && !(presence.type() == Presence.Type.UNAVAILABLE && envelope.source() instanceof ClientSession)
+                && (envelope.sequenceNumber() == 0 || (recipient == RecipientSelectionMode.EACH && to.waiting()));
+        return !isRepeatable && WaitingStanzas.isAcknowledged(envelope);
     }
 
     /** Ends a session that would miss a stanza unnoticed, as a full queue does on its node. Its client logs in again. */
@@ -294,35 +305,15 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
             loopBuffer.bySender.computeIfPresent(
                     sender, (key, queues) -> queues.remove(buffered) && queues.isEmpty() ? null : queues);
         }
-        buffered.all.forEach(each -> redeliver(of, each.recipient, each.envelope));
+        buffered.all.forEach(each -> redeliver(BufferedRecipient.of(of, each.recipient), each.envelope));
         buffered.released.complete(null);
-        if (!buffered.sequenceIds.isEmpty()) {
-            bus.onAcknowledged(() -> buffered.forwarded.complete(null));
+        List<QueueTicket> tickets = buffered.all.stream()
+                .map(each -> each.envelope.ticket())
+                .filter(ticket -> !ticket.equals(QueueTicket.NONE))
+                .toList();
+        if (!tickets.isEmpty()) {
+            bus.onAcknowledged(() -> tickets.forEach(QueueTicket::release));
         }
-    }
-
-    /** See {@link FailoverRouting#awaitForwarded}. */
-    @Nullable
-    CompletionStage<?> awaitForwarded(String sequenceId) {
-        CompletableFuture<Void> stage = unforwarded.get(sequenceId);
-        return stage == null || stage.isDone() ? null : stage;
-    }
-
-    /** See {@link FailoverRouting#waitingRecipientsOf}. */
-    List<Binding> waitingRecipientsOf(ClientSession sender) {
-        LoopBuffer loopBuffer = buffersByLoop.get(sender.loop());
-        List<Binding> waiting = new ArrayList<>();
-        if (loopBuffer != null) {
-            for (SessionQueue queue : loopBuffer.bySession.values()) {
-                Binding now = queue.sequenceIds.contains(sender.id()) || queue.senders.contains(sender.address())
-                        ? directory.binding(queue.recipient.account(), queue.recipient.resource())
-                        : null;
-                if (now != null && now.waiting() && now.session().equals(queue.recipient.session())) {
-                    waiting.add(now);
-                }
-            }
-        }
-        return waiting;
     }
 
     /** Returns the sessions for which stanzas are buffered. Thread-safe. */
@@ -335,7 +326,8 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
 
     /**
      * Returns a stage that completes when the buffered stanzas of this sender for a matching account have been released, or
-     * null if there are none. For a user's session that waits on a standby, only messages count. Must be called on the sender's event loop.
+     * null if there are none. For a user's session that waits on a standby, only messages count. That session is adopted unless it resumes at once.
+     * Must be called on the sender's event loop.
      */
     public @Nullable CompletionStage<?> awaitRelease(
             EventExecutor loop, Jid sender, boolean servicesOnly, Predicate<String> account) {
@@ -343,6 +335,10 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         if (loopBuffer != null) {
             for (SessionQueue queue : loopBuffer.bySender.getOrDefault(sender, Set.of())) {
                 if ((queue.isForService || !servicesOnly) && account.test(queue.recipient.account())) {
+                    if (!queue.needsAdoption) {
+                        queue.needsAdoption = true;
+                        adoptUnlessReleased(queue);
+                    }
                     return queue.released;
                 }
             }
@@ -350,12 +346,40 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
         return null;
     }
 
-    private void redeliver(Binding of, RecipientSelectionMode recipient, Envelope envelope) {
-        Binding now = directory.binding(of.account(), of.resource());
-        if (now != null && now.session().equals(of.session())) {
-            listener.deliver(now, recipient, envelope);
+    private void adoptUnlessReleased(SessionQueue queue) {
+        timers.after(ADOPTION_DELAY, () -> {
+            if (!queue.released.isDone()) {
+                adoptIfWaiting(BufferedRecipient.of(queue.recipient, RecipientSelectionMode.ONLY));
+                adoptUnlessReleased(queue);
+            }
+        });
+    }
+
+    /** Moves a session that waits on its standby to this node. Thread-safe. */
+    void adoptIfWaiting(BufferedRecipient session) {
+        Binding now = bindingOf(session);
+        if (now != null && now.waiting()) {
+            adopter.accept(now);
+        }
+    }
+
+    /** See {@link FailoverRouting#setAdopter}. */
+    void setAdopter(Consumer<Binding> task) {
+        adopter = task;
+    }
+
+    private @Nullable Binding bindingOf(BufferedRecipient session) {
+        Binding now = directory.binding(session.account(), session.resource());
+        return now != null && now.session().equals(session.session()) ? now : null;
+    }
+
+    /** Routes a stanza that this node or another one has buffered. It is buffered again while its session fails over. */
+    void redeliver(BufferedRecipient to, Envelope envelope) {
+        Binding now = bindingOf(to);
+        if (now != null) {
+            listener.deliver(now, to.mode(), envelope);
         } else {
-            listener.ended(of.session(), recipient, envelope);
+            listener.ended(to.session(), to.mode(), envelope);
         }
     }
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +14,9 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.custody.BufferedRecipient;
+import org.trestle.xmpp.custody.OwedStanzaRouter;
+import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -28,7 +31,7 @@ import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
 
 /** Routes the stanzas of sessions that end, fail over or move between nodes. */
-public final class FailoverRouter implements FailoverRouting {
+public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
     private final FailoverBuffer failoverBuffer;
     private final SessionPresenceTracker presenceTracker;
     private final OpenRequestTracker requests;
@@ -37,13 +40,11 @@ public final class FailoverRouter implements FailoverRouting {
     private final StanzaDispatcher.Rerouter rerouter;
     private final RouteMeters meters;
     private final ToIntFunction<String> lastCommitted;
-    private final BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents;
-    private final BiConsumer<String, ObjIntConsumer<Stanza>> waitingForComponents;
+    private final WaitingStanzas waiting;
+    private final StanzaBouncer bounces;
+    private final BiConsumer<String, Envelope> toComponent;
 
-    /**
-     * @param forComponents like {@link #awaitForwarded}, for the stanzas that wait for a component
-     * @param waitingForComponents implements {@link #forEachWaitingForComponent}
-     */
+    /** @param toComponent queues a stanza for the component with a domain */
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
             SessionPresenceTracker presenceTracker,
@@ -53,10 +54,12 @@ public final class FailoverRouter implements FailoverRouting {
             StanzaDispatcher.Rerouter rerouter,
             RouteMeters meters,
             ToIntFunction<String> lastCommitted,
-            BiFunction<String, Integer, @Nullable CompletionStage<?>> forComponents,
-            BiConsumer<String, ObjIntConsumer<Stanza>> waitingForComponents) {
-        this.waitingForComponents = waitingForComponents;
-        this.forComponents = forComponents;
+            WaitingStanzas waiting,
+            StanzaBouncer bounces,
+            BiConsumer<String, Envelope> toComponent) {
+        this.waiting = waiting;
+        this.bounces = bounces;
+        this.toComponent = toComponent;
         this.failoverBuffer = failoverBuffer;
         this.presenceTracker = presenceTracker;
         this.link = link;
@@ -78,24 +81,43 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public @Nullable CompletionStage<?> awaitForwarded(String sequenceId, int upToNumber) {
-        CompletionStage<?> forwarded = awaitBuffered(sequenceId);
-        return forwarded == null ? forComponents.apply(sequenceId, upToNumber) : forwarded;
+    public void setAdopter(Consumer<Binding> task) {
+        failoverBuffer.setAdopter(task);
     }
 
     @Override
-    public @Nullable CompletionStage<?> awaitBuffered(String sequenceId) {
-        return failoverBuffer.awaitForwarded(sequenceId);
+    public boolean hasWaitingStanzas(ClientSession sender) {
+        return waiting.has(sender);
     }
 
     @Override
-    public List<Binding> waitingRecipientsOf(ClientSession sender) {
-        return failoverBuffer.waitingRecipientsOf(sender);
+    public @Nullable CompletionStage<?> awaitBuffered(String session) {
+        return waiting.awaitBuffered(session);
+    }
+
+    @Override
+    public void adoptRecipientsOf(ClientSession sender) {
+        waiting.bufferedRecipientsOf(sender.id()).forEach(failoverBuffer::adoptIfWaiting);
     }
 
     @Override
     public void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer) {
-        waitingForComponents.accept(sequenceId, consumer);
+        waiting.forEachForComponent(sequenceId, consumer);
+    }
+
+    @Override
+    public void route(Envelope owed, @Nullable BufferedRecipient session) {
+        if (session == null) {
+            requests.onQueuedAgain(owed);
+            toComponent.accept(owed.recipient().domain(), owed);
+        } else {
+            failoverBuffer.redeliver(session, owed);
+        }
+    }
+
+    @Override
+    public void refuse(Envelope owed) {
+        bounces.bounce(owed, StanzaBouncer.COMPONENT_LOST);
     }
 
     @Override

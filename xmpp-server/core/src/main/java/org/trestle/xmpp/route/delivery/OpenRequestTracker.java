@@ -172,6 +172,14 @@ public final class OpenRequestTracker {
         }
     }
 
+    /** Keeps the restored record of an acknowledged request from expiring while its copy waits in a queue of this node. */
+    void onQueuedAgain(Envelope owed) {
+        Requester requester = knownSenderOf(owed);
+        if (requester != null && owed.stanza() instanceof Iq request && request.isRequest()) {
+            requester.markQueued(request);
+        }
+    }
+
     private @Nullable Requester knownSenderOf(Envelope envelope) {
         return envelope.stanza() instanceof Iq && envelope.source() instanceof Endpoint sender
                 ? byAudience.get(sender.audience())
@@ -268,6 +276,17 @@ public final class OpenRequestTracker {
                 }
                 replicate(key, text);
                 return true;
+            }
+        }
+
+        void markQueued(Iq request) {
+            String key = OpenRequest.keyOf(request);
+            synchronized (lock) {
+                Entry entry = entries.get(key);
+                if (entry != null && entry.queued == null) {
+                    entry.queued = request;
+                    queuedKeys.put(request, key);
+                }
             }
         }
 

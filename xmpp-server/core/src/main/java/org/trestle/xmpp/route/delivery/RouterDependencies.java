@@ -3,6 +3,7 @@ package org.trestle.xmpp.route.delivery;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
@@ -23,5 +24,6 @@ public record RouterDependencies(
         SessionLimits limits,
         JidPriorityClassifier priorities,
         SessionMemoryBudgets memory,
+        WaitingStanzas waiting,
         Timers timers,
         MeterRegistry registry) {}

@@ -181,11 +181,11 @@ public final class StanzaDispatcher {
         Priority sender = senderOf(envelope);
         boolean refusable = sender != null && OutboundQueueLimiter.isRefusable(stanza, sender);
         // A component's queue on this node holds a charge until the stanza is confirmed.
-        RoutingCharge charge = envelope.isTracked() && !(envelope.source() instanceof OtherNodeStanzaSource)
+        RoutingCharge reserved = envelope.isTracked() && !(envelope.source() instanceof OtherNodeStanzaSource)
                 ? endpoint.congestion().reserveCharged(stanza)
                 : endpoint.congestion()
                         .reserve(stanza, envelope.source(), sender != null && refusable ? sender : Priority.RESERVED);
-        if (charge == null) {
+        if (reserved == null && !envelope.isTracked()) {
             if (refusable) {
                 refuse(endpoint, envelope);
             } else {
@@ -193,6 +193,9 @@ public final class StanzaDispatcher {
             }
             return true;
         }
+        // A tracked stanza may be a duplicate, so only the event loop can refuse it. Its queue's limit bounds it until
+        // then.
+        RoutingCharge charge = reserved == null ? endpoint.congestion().reserveCharged(stanza) : reserved;
         Endpoint paused = envelope.source() instanceof Endpoint local
                         && endpoint.congestion().isBacklogged()
                 ? local
@@ -335,7 +338,10 @@ public final class StanzaDispatcher {
      */
     private void refuse(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
-        bounces.bounce(envelope, StanzaBouncer.QUEUE_FULL);
+        // A component's queue sends the stanza again if this connection ends before its receipt.
+        bounces.bounce(
+                envelope,
+                envelope.isTracked() ? StanzaBouncer.QUEUE_FULL.withUnknownOutcome() : StanzaBouncer.QUEUE_FULL);
     }
 
     /**

@@ -89,6 +89,11 @@ final class FederatedStanzaSender extends Endpoint {
     }
 
     @Override
+    public @Nullable String acknowledgementScope() {
+        return stanzas.acknowledgementScope();
+    }
+
+    @Override
     protected SenderStanzaSequencer order() {
         return stanzas.order();
     }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -87,6 +88,9 @@ final class InboundStanzaHandler {
     /** Null unless the stream is resumable. */
     private volatile @Nullable InboundJournalWriter journal;
 
+    /** Null unless the stream has acknowledgements. */
+    private volatile @Nullable String acknowledgementScope;
+
     private volatile boolean superseded;
     private int received;
     private long total;
@@ -137,6 +141,13 @@ final class InboundStanzaHandler {
             journal = new InboundJournalWriter(
                     services, key, previous == null ? InboundStreamState.ofCount(key, 0) : previous);
         }
+        acknowledgementScope = UUID.randomUUID().toString();
+        streamSender.continueBehindOwedStanzas();
+    }
+
+    @Nullable
+    String acknowledgementScope() {
+        return acknowledgementScope;
     }
 
     /** @param isJournalComplete whether the journal has every stanza that the peer may resend */

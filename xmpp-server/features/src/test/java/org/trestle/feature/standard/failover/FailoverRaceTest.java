@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.mam.ArchiveFixture;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Presence;
@@ -67,7 +68,8 @@ final class FailoverRaceTest extends ArchiveFixture {
     }
 
     @Test
-    void aSenderThatMovesWaitsForWhatItsPreviousNodeBuffers() throws Exception {
+    void withoutCustodyASenderThatMovesWaitsForWhatItsPreviousNodeBuffers() throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
         String sender = enabled(alice);
         String recipient = enabled(bob);
         loseNode(1);

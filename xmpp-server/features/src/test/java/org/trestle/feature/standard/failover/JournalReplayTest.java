@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.feature.mam.ArchiveFixture;
@@ -245,7 +246,8 @@ final class JournalReplayTest extends ArchiveFixture {
     }
 
     @Test
-    void aMessageIsNotAcknowledgedWhileItsCopyWaitsForADeviceOnAStandby() throws Exception {
+    void withoutCustodyAMessageIsNotAcknowledgedWhileItsCopyWaitsForADeviceOnAStandby() throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
         resumable();
         Peer tablet = device(bob, 2, "tablet", 0, true);
         String tablets = enabled(tablet);

@@ -505,12 +505,6 @@ final class ResentStanzaTest extends ArchiveFixture {
                 .expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         CompletableFuture<Integer> acknowledged = alice.safe();
         cluster.settle();
-        assertNotNull(cluster.node(0)
-                .internals()
-                .sessions()
-                .sessionContext()
-                .failover()
-                .awaitForwarded(alice.endpoint().id(), 2));
         assertFalse(acknowledged.isDone());
 
         resumed(bob, 2, id, 1, 0).expectPresence(Presence.Type.UNAVAILABLE, alice.jid);

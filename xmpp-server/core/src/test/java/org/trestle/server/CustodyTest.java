@@ -1,0 +1,329 @@
+package org.trestle.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.server.ReplicatedClusterFixture.enabled;
+import static org.trestle.server.TestCluster.await;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.policy.SessionBudgets;
+
+/** Stanzas that are acknowledged while they wait for a gateway or a sleeping session. Each node is the standby of the previous one. */
+@Tag("slow")
+@Tag("selection")
+final class CustodyTest extends SmallMemoryCluster {
+    private static final Jid GATEWAY = Jid.of("cb1." + TestCluster.DOMAIN);
+    private static final String UPDATES = "custody-update";
+
+    enum Sender {
+        RESUMABLE_CLIENT,
+        CLIENT_WITHOUT_RESUMPTION,
+        CONNECTOR,
+        COMPONENT_WITH_SEQUENCES
+    }
+
+    private Peer gateway;
+    private String resumptionId;
+    private int sent;
+
+    @BeforeEach
+    void connectGateway() throws Exception {
+        gateway = track(cluster.node(2).component("cb1"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aGatewayThatDoesNotReadDelaysNoAcknowledgement(Sender kind) throws Exception {
+        gateway.blockWrites();
+        Peer sender = connect(kind, 0);
+        send(sender, GATEWAY, "waits");
+
+        assertAcknowledged(kind, sender);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theStandbyDeliversWhatWasAcknowledgedOnALostNode(Sender kind) throws Exception {
+        owe(kind, "first", "second");
+        lose(0);
+
+        expectOnlyAtGateway("first", "second");
+    }
+
+    @Test
+    void owedStanzasSurviveTheLossOfTheNodeThatHasTakenThemOver() throws Exception {
+        owe(Sender.CLIENT_WITHOUT_RESUMPTION, "first", "second");
+        lose(0);
+        lose(1);
+
+        expectOnlyAtGateway("first", "second");
+    }
+
+    @Test
+    void aNewStandbyGetsTheOwedStanzasAndTheFormerOneDiscardsThem() throws Exception {
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "first", "second");
+        await(cluster.node(1).standbys().setAcceptsReplicas(false));
+        cluster.settle();
+        assertEquals(0, used(1, SessionBudgets.SESSION_REPLICAS));
+        lose(0);
+
+        expectOnlyAtGateway("first", "second");
+    }
+
+    @Test
+    void theStandbyTakesOverFromAServerThatStopsWhileItsNodeRuns() throws Exception {
+        owe(Sender.CLIENT_WITHOUT_RESUMPTION, "first");
+        cluster.node(0).core.close("disabled", false);
+        cluster.node(0).core.closeRouter(false);
+        cluster.settle();
+        cluster.kill(cluster.node(0));
+
+        expectOnlyAtGateway("first");
+    }
+
+    /** The later stanza is on the gateway's node, and would arrive first if that node had no copies of the earlier ones. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSessionThatMovesQueuesItsNextStanzaBehindItsOwedOnes(boolean losesNode) throws Exception {
+        Peer sender = owe(Sender.RESUMABLE_CLIENT, "first", "second");
+        if (losesNode) {
+            lose(0);
+        }
+        send(resume(sender, 2, resumptionId), GATEWAY, "third");
+        cluster.node(losesNode ? 1 : 0).dropsFrames = frame -> true;
+
+        expectOnlyAtGateway("first", "second", "third");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CONNECTOR", "COMPONENT_WITH_SEQUENCES"})
+    void aComponentContinuesInOrderBeforeItsSilentNodeIsDeclaredLost(Sender kind) throws Exception {
+        owe(kind, "first", "second");
+        cluster.kill(cluster.node(0));
+        send(connect(kind, 2), GATEWAY, "third");
+
+        expectOnlyAtGateway("first", "second", "third");
+        lose(0);
+        assertNull(gateway.next());
+    }
+
+    @Test
+    void aClaimFetchesMoreThanOneAnswerHolds() throws Exception {
+        String[] bodies = {"a".repeat(600_000), "b".repeat(600_000), "c".repeat(600_000)};
+        owe(Sender.COMPONENT_WITH_SEQUENCES, bodies);
+        cluster.kill(cluster.node(0));
+        connect(Sender.COMPONENT_WITH_SEQUENCES, 2);
+
+        expectOnlyAtGateway(bodies);
+        lose(0);
+    }
+
+    @Test
+    void aStanzaForASleepingSessionIsAcknowledgedWithoutMovingThatSession() throws Exception {
+        Peer phone = account(1, "bob");
+        String phoneId = enabled(phone);
+        lose(1);
+        Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
+        send(sender, phone.jid, "first");
+        assertAcknowledged(Sender.RESUMABLE_CLIENT, sender);
+        assertEquals(1, cluster.node(2).directory().waiting().size());
+        lose(0);
+        send(resume(sender, 2, resumptionId), phone.jid, "second");
+
+        Peer resumed = resume(phone, 2, phoneId);
+        resumed.expectMessage("first");
+        resumed.expectMessage("second");
+        resumed.expectNothing();
+    }
+
+    @Test
+    void noTimeAcknowledgesAStanzaThatTheStandbyLacks() throws Exception {
+        gateway.blockWrites();
+        var handler = cluster.node(1).answers.remove(UPDATES);
+        Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
+        send(sender, GATEWAY, "waits");
+        pass(30);
+        CompletableFuture<Integer> acknowledged = sender.safe();
+        passMillis(1_000);
+        assertFalse(acknowledged.isDone());
+
+        cluster.node(1).answers.put(UPDATES, handler);
+        passMillis(1_000);
+        assertEquals(1, acknowledged.getNow(null));
+    }
+
+    @Test
+    void aReturnedStanzaIsNotDeliveredByAStandbyThatHasMissedItsRemoval() throws Exception {
+        Peer sender = owe(Sender.COMPONENT_WITH_SEQUENCES, "returned");
+        var handler = cluster.node(1).answers.remove(UPDATES);
+        cluster.node(1).answers.put(UPDATES, request -> {
+            cluster.node(1).answers.remove(UPDATES);
+            return handler.apply(request);
+        });
+        pass(12);
+        Stanza error = sender.expectError(Condition.RECIPIENT_UNAVAILABLE, GATEWAY.toString());
+        assertFalse(error.toString().contains("may or may not"), error::toString);
+        assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) > 0);
+        gateway = track(cluster.node(2).component("cb1"));
+        lose(0);
+
+        assertNull(gateway.next());
+    }
+
+    @Test
+    void theStandbyForgetsADeliveredStanza() throws Exception {
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "first");
+        assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) > 0);
+        expectOnlyAtGateway("first");
+        pass(2);
+
+        assertEquals(0, used(1, SessionBudgets.SESSION_REPLICAS));
+    }
+
+    @Test
+    void aStanzaThatIsConfirmedAtOnceIsNotReplicated() throws Exception {
+        Peer sender = connect(Sender.CONNECTOR, 0);
+        passMillis(1_000);
+        cluster.node(1).answers.remove(UPDATES);
+        send(sender, GATEWAY, "confirmed");
+
+        assertAcknowledged(Sender.CONNECTOR, sender);
+        gateway.expectMessage("confirmed");
+    }
+
+    @Test
+    void duringAnUpgradeTheAcknowledgementWaitsForTheRecipient() throws Exception {
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.OLDEST_LEVEL);
+        gateway.blockWrites();
+        Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
+        send(sender, GATEWAY, "waits");
+        CompletableFuture<Integer> acknowledged = sender.safe();
+        passMillis(2_000);
+        assertFalse(acknowledged.isDone());
+
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_CUSTODY);
+        passMillis(1_000);
+        assertEquals(1, acknowledged.getNow(null));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CLIENT_WITHOUT_RESUMPTION", "COMPONENT_WITH_SEQUENCES"})
+    void beyondTheBoundOnlyStanzasForThatRecipientAreReturned(Sender kind) throws Exception {
+        gateway.blockWrites();
+        Peer healthy = track(cluster.node(2).component("cb3"));
+        Peer sender = connect(kind, 0);
+        for (int bytes : List.of(200_000, 20_000, 2_000, 200)) {
+            sender.drained();
+            for (int i = 0; i < 30; i++) {
+                send(sender, GATEWAY, "x".repeat(bytes));
+            }
+            sender.expectError(Condition.RESOURCE_CONSTRAINT, GATEWAY.toString());
+        }
+        sender.drained();
+
+        for (Peer each : List.of(sender, account(0, "carol"))) {
+            send(each, healthy.jid, "y".repeat(20_000));
+            healthy.expectMessage("y".repeat(20_000));
+            assertNull(each.next());
+        }
+    }
+
+    /** Connects the sender. A component continues its sequence behind the stanzas that were sent so far. */
+    private Peer connect(Sender kind, int node) throws Exception {
+        Peer sender = switch (kind) {
+            case RESUMABLE_CLIENT, CLIENT_WITHOUT_RESUMPTION -> account(node, "alice");
+            case CONNECTOR -> track(cluster.node(node).connector("cb2", "link", sent > 0));
+            case COMPONENT_WITH_SEQUENCES -> track(cluster.node(node).component("cb2"));
+        };
+        if (isClient(kind)) {
+            resumptionId = sender.enable(kind == Sender.RESUMABLE_CLIENT, 0);
+        } else {
+            requestSequence(sender);
+            sender.drained();
+        }
+        return sender;
+    }
+
+    private static boolean isClient(Sender kind) {
+        return kind == Sender.RESUMABLE_CLIENT || kind == Sender.CLIENT_WITHOUT_RESUMPTION;
+    }
+
+    private void requestSequence(Peer component) throws Exception {
+        Element sequence = Element.of("sequence", "urn:trestle:sequence:0")
+                .attribute("name", "link")
+                .attribute("count", Integer.toString(sent))
+                .build();
+        component.send(Iq.of(Iq.Type.SET, null, null, "sequence-" + sent, sequence));
+        cluster.settle();
+    }
+
+    private void send(Peer sender, Jid to, String body) throws Exception {
+        sender.chat(to, body);
+        sent++;
+        cluster.settle();
+    }
+
+    /** Checks that everything that was sent so far is acknowledged within half a second. */
+    private void assertAcknowledged(Sender kind, Peer sender) throws Exception {
+        if (isClient(kind)) {
+            CompletableFuture<Integer> acknowledged = sender.safe();
+            passMillis(500);
+            assertEquals(sent, acknowledged.getNow(null));
+        } else {
+            requestSequence(sender);
+            passMillis(500);
+            assertEquals("sequence-" + sent, sender.next() instanceof Iq answer ? answer.id() : null);
+        }
+    }
+
+    /** Lets a sender on the first node write to the absent gateway, and get its acknowledgement. */
+    private Peer owe(Sender kind, String... bodies) throws Exception {
+        gateway.breakConnection();
+        Peer sender = connect(kind, 0);
+        for (String body : bodies) {
+            send(sender, GATEWAY, body);
+        }
+        assertAcknowledged(kind, sender);
+        return sender;
+    }
+
+    private void expectOnlyAtGateway(String... bodies) throws Exception {
+        cluster.settle();
+        gateway = track(cluster.node(2).component("cb1"));
+        cluster.settle();
+        for (String body : bodies) {
+            gateway.expectMessage(body);
+        }
+        assertNull(gateway.next());
+    }
+
+    private void lose(int node) throws Exception {
+        cluster.settle();
+        cluster.kill(cluster.node(node));
+        cluster.declareLost(cluster.node(node));
+        cluster.settle();
+    }
+
+    private void passMillis(int millis) throws Exception {
+        for (int passed = 0; passed < millis; passed += 100) {
+            cluster.timers.advance(Duration.ofMillis(100));
+            cluster.settle();
+        }
+    }
+}
