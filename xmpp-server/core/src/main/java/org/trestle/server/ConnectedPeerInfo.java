@@ -1,10 +1,12 @@
 package org.trestle.server;
 
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.placement.Pools;
@@ -17,8 +19,18 @@ import org.trestle.xmpp.session.ClientSession;
  * @param role the state of the session or connection
  * @param address the peer's address, without its port
  * @param since when the session or connection began; a resumed session is older than its connection
+ * @param lastingBacklog null unless this is a session with a lasting backlog
  */
-public record ConnectedPeerInfo(String jid, Role role, String address, boolean secured, Instant since) {
+public record ConnectedPeerInfo(
+        String jid,
+        Role role,
+        String address,
+        boolean secured,
+        Instant since,
+        @Nullable Backlog lastingBacklog) {
+    public ConnectedPeerInfo(String jid, Role role, String address, boolean secured, Instant since) {
+        this(jid, role, address, secured, since, null);
+    }
 
     /** The state of a session or connection. */
     public enum Role {
@@ -42,13 +54,16 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
                 .anyMatch(attachment -> attachment.connection().equals(endpoint.id()));
     }
 
-    static ConnectedPeerInfo of(Endpoint endpoint, ClusterSessionDirectory directory, Pools pools) {
+    static ConnectedPeerInfo of(
+            Endpoint endpoint, ClusterSessionDirectory directory, Pools pools, BacklogMonitor backlogs) {
+        String jid = endpoint.address().toString();
         return new ConnectedPeerInfo(
-                endpoint.address().toString(),
+                jid,
                 role(endpoint, directory, pools),
                 endpoint.stream().peer().getHostString(),
                 endpoint.stream().secured(),
-                endpoint.since());
+                endpoint.since(),
+                endpoint.isComponent() ? null : backlogs.lasting(jid));
     }
 
     private static Role role(Endpoint endpoint, ClusterSessionDirectory directory, Pools pools) {

@@ -3,6 +3,7 @@ package org.trestle.server;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -143,6 +144,7 @@ final class RoutingAndSessionWiring {
     private final ConnectorSessions connectors;
     private final List<ListenerRegistration> connectorEvents;
     private final LeaseMonitor leaseMonitor;
+    private final BacklogMonitor backlogs;
     private final StreamDrainer drainer;
     private final ComponentIqRequester requests;
     private final Supplier<List<String>> connected;
@@ -320,6 +322,8 @@ final class RoutingAndSessionWiring {
                                 requests,
                                 components::lastDisconnect,
                                 timers)::answer);
+        backlogs = new BacklogMonitor(timers.nanos());
+        cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
         domains.onChanged(components::endMoved);
@@ -456,8 +460,30 @@ final class RoutingAndSessionWiring {
                 handover.tick();
                 poolMaintainer.tick();
             }
+            backlogs.update(measureBacklogs(), timers.nanos());
             tickTimer = timers.after(TICK, this::tick);
         }
+    }
+
+    /** Without a quorum, the queues are not measured, and the recipients are not the reason why stanzas wait. */
+    private List<RecipientBacklog> measureBacklogs() {
+        List<RecipientBacklog> parts = new ArrayList<>();
+        if (cluster.serving()) {
+            endpoints.forEachBacklog(
+                    (endpoint, backlog) -> parts.add(BacklogMonitor.of(endpoint, backlog, pools.leases())));
+            router.componentDelivery()
+                    .forEachBacklog((domain, backlog) ->
+                            parts.add(RecipientBacklog.inQueue(RecipientBacklog.Kind.COMPONENT, domain, backlog)));
+            federation
+                    .backlogs()
+                    .forEach((domain, backlog) ->
+                            parts.add(RecipientBacklog.inQueue(RecipientBacklog.Kind.SERVER, domain, backlog)));
+        }
+        return parts;
+    }
+
+    BacklogMonitor backlogs() {
+        return backlogs;
     }
 
     /**
@@ -543,7 +569,7 @@ final class RoutingAndSessionWiring {
     Stream<ConnectedPeerInfo> online() {
         return endpoints.all().stream()
                 .filter(endpoint -> ConnectedPeerInfo.isInDirectory(endpoint, directory))
-                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory, pools));
+                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory, pools, backlogs));
     }
 
     StreamDrainer drainer() {
@@ -568,6 +594,7 @@ final class RoutingAndSessionWiring {
         if (timer != null) {
             timer.cancel();
         }
+        backlogs.update(List.of(), timers.nanos());
         serving.close();
         failover.stopAcceptingSessions();
         sessions.close();

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -310,6 +311,11 @@ public final class XmppServer {
     /** Returns the sessions and component connections of this node, in no particular order. Thread-safe. */
     public Stream<ConnectedPeerInfo> online() {
         return core.online();
+    }
+
+    /** Returns what waits on this node for its recipients. Only some of these backlogs are lasting. Thread-safe. */
+    public Collection<RecipientBacklog> backlogs() {
+        return core.backlogs().all();
     }
 
     /** Returns the call bridges whose active connection is on this node. Thread-safe. */

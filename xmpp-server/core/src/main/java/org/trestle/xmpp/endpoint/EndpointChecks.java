@@ -1,7 +1,9 @@
 package org.trestle.xmpp.endpoint;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -19,6 +21,8 @@ final class EndpointChecks {
     /** The parked endpoints, by the second of their deadline. */
     private final NavigableMap<Long, Set<Endpoint>> parked = new TreeMap<>();
 
+    private volatile Map<Endpoint, Backlog> backlogs = Map.of();
+
     void add(Endpoint endpoint) {
         active.add(endpoint);
     }
@@ -34,13 +38,24 @@ final class EndpointChecks {
         while (!parked.isEmpty() && parked.firstKey() <= dueSecond) {
             parked.pollFirstEntry().getValue().forEach(Endpoint::wake);
         }
+        Map<Endpoint, Backlog> found = new HashMap<>();
         for (Endpoint endpoint : List.copyOf(active)) {
             endpoint.tick();
+            Backlog backlog = endpoint.memory().sampleBacklog(now);
+            if (backlog != null) {
+                found.put(endpoint, backlog);
+            }
             long idleNanos = endpoint.nanosUntilNextCheck(now);
             if (idleNanos > SECOND_NANOS && active.remove(endpoint)) {
                 park(endpoint, Math.floorDiv(now + idleNanos, SECOND_NANOS));
             }
         }
+        backlogs = found;
+    }
+
+    /** Returns the backlogs that the latest run has found. An endpoint with a backlog is never parked. Thread-safe. */
+    Map<Endpoint, Backlog> backlogs() {
+        return backlogs;
     }
 
     private void park(Endpoint endpoint, long second) {

@@ -1,6 +1,8 @@
 package org.trestle.xmpp.endpoint;
 
 import io.netty.channel.EventLoop;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.policy.MemoryLimits;
@@ -36,6 +38,13 @@ public final class EndpointMemoryAccounting {
     private long retainedTotal;
     private long releasedTotal;
     private int retainedStanzas;
+    private int releasedStanzas;
+
+    /** The running total of the bytes that have left the stream's buffers. */
+    private long drainedBytes;
+
+    /** Null while nothing waits for the peer. */
+    private @Nullable BacklogAgeTracker backlogAge;
 
     /**
      * The size of the stanzas in the endpoint's outbound queue, without their large payloads. A large payload may be
@@ -93,6 +102,7 @@ public final class EndpointMemoryAccounting {
         int shared = sharedBytes(stanza);
         releasedTotal += footprint;
         retainedStanzas--;
+        releasedStanzas++;
         exclusiveBytes -= footprint - shared;
         update();
         if (shared > 0 && stanza.content().removeHolder()) {
@@ -131,6 +141,7 @@ public final class EndpointMemoryAccounting {
             heapWeight = weight;
         }
         if (buffers.directBytes() != outputWeight) {
+            drainedBytes += Math.max(0, outputWeight - buffers.directBytes());
             outputWeight = buffers.directBytes();
         }
         long account = endpoint.priority() == Priority.RESERVED ? 0 : aboveSmall(behindBytes());
@@ -166,6 +177,31 @@ public final class EndpointMemoryAccounting {
         boolean behind = stuck || heapWeight > MemoryLimits.SMALL_BACKLOG_BYTES;
         releasedAtLastTick = releasedTotal;
         ticksBehind = behind ? Math.min(STALLED_TICKS, ticksBehind + 1) : 0;
+    }
+
+    /**
+     * Measures what waits for the peer, or returns null if that is younger than {@link Backlog#RECOVERED_AGE}. The queue of a
+     * disconnected client is normal, so it begins to age when the client returns. Called about once a second.
+     */
+    @Nullable
+    Backlog sampleBacklog(long now) {
+        int stanzas = retainedStanzas + endpoint.outbox().backlogStanzas();
+        if ((stanzas == 0 && outputWeight == 0)
+                || !endpoint.isOpen()
+                || (!endpoint.isConnected() && endpoint.priority() != Priority.RESERVED)) {
+            backlogAge = null;
+            return null;
+        }
+        if (backlogAge == null) {
+            backlogAge = new BacklogAgeTracker();
+        }
+        long ageNanos = backlogAge.sample(
+                now,
+                new BacklogAgeTracker.Position(releasedStanzas, drainedBytes),
+                new BacklogAgeTracker.Position(releasedStanzas + stanzas, drainedBytes + outputWeight));
+        return ageNanos < Backlog.RECOVERED_AGE.toNanos()
+                ? null
+                : new Backlog(stanzas, behindBytes() + endpoint.outbox().backlogBytes(), Duration.ofNanos(ageNanos));
     }
 
     boolean isIdle() {

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -158,6 +159,11 @@ public final class Endpoints {
 
     public Collection<Endpoint> all() {
         return List.copyOf(byId.values());
+    }
+
+    /** Passes on each backlog that had reached {@link Backlog#RECOVERED_AGE} at the latest periodic check. */
+    public void forEachBacklog(BiConsumer<Endpoint, Backlog> consumer) {
+        checks.values().forEach(ofLoop -> ofLoop.backlogs().forEach(consumer));
     }
 
     public int size() {

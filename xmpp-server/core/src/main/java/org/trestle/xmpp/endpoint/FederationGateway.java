@@ -2,6 +2,7 @@ package org.trestle.xmpp.endpoint;
 
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,11 @@ public interface FederationGateway {
     /** Returns whether the federation rules allow stanzas between this local domain and this remote domain. */
     default boolean allows(String local, String remote) {
         return true;
+    }
+
+    /** Returns what this node's links had queued for each remote domain about a second ago. */
+    default Map<String, Backlog> backlogs() {
+        return Map.of();
     }
 
     /** Queues a stanza for another server. Returns the error to bounce it with, or null if it was accepted. */

@@ -214,7 +214,12 @@ public final class Outbox {
         }
     }
 
-    private long backlogBytes() {
+    int backlogStanzas() {
+        OutputBacklog waiting = backlog;
+        return waiting == null ? 0 : waiting.stanzas();
+    }
+
+    long backlogBytes() {
         OutputBacklog waiting = backlog;
         return waiting == null ? 0 : waiting.bytes();
     }

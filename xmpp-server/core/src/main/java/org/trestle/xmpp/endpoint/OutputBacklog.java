@@ -23,6 +23,7 @@ final class OutputBacklog {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final SharedPayloadCounter sizes = new SharedPayloadCounter();
     private long bytes;
+    private int stanzas;
 
     /** Appends a stanza, or returns false if it does not fit. */
     boolean add(Stanza stanza, boolean copy, StanzaOrigin origin) {
@@ -31,6 +32,7 @@ final class OutputBacklog {
         }
         entries.add(new Entry(stanza, copy, origin));
         bytes += sizes.add(stanza);
+        stanzas++;
         return true;
     }
 
@@ -43,6 +45,7 @@ final class OutputBacklog {
     Entry remove() {
         Entry first = entries.remove();
         bytes -= first.stanza == null ? SharedPayloadCounter.COPY_BYTES : sizes.remove(first.stanza);
+        stanzas -= first.stanza == null ? 0 : 1;
         return first;
     }
 
@@ -52,6 +55,10 @@ final class OutputBacklog {
 
     long bytes() {
         return bytes;
+    }
+
+    int stanzas() {
+        return stanzas;
     }
 
     void end() {

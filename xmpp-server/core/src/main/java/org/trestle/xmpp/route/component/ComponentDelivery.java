@@ -1,6 +1,8 @@
 package org.trestle.xmpp.route.component;
 
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 
 /** The interface through which component connections report the outcome of deliveries to the router. */
@@ -28,4 +30,7 @@ public interface ComponentDelivery {
 
     /** Counts the stanzas from this node's senders that a component has not confirmed. Thread-safe. */
     CompletionStage<Long> backlog(String domain);
+
+    /** Passes on what each event loop had queued for each component's domain at its latest tick. Thread-safe. */
+    void forEachBacklog(BiConsumer<String, Backlog> consumer);
 }

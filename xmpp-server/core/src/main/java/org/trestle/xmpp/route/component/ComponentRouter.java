@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -19,6 +20,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -127,6 +129,11 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     private void onEachLoop(Consumer<LoopQueues> task) {
         queues.forEach((loop, ofLoop) -> execute(loop, () -> task.accept(ofLoop)));
+    }
+
+    @Override
+    public void forEachBacklog(BiConsumer<String, Backlog> consumer) {
+        queues.values().forEach(ofLoop -> ofLoop.backlogs().forEach(consumer));
     }
 
     @Override

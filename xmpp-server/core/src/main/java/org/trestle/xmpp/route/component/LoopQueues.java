@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.bus.Envelope;
 
@@ -21,6 +22,8 @@ final class LoopQueues {
 
     /** The queues of pools that may have a sender's stanzas, so that a search for them need not look at all calls. */
     private final Map<String, Set<ComponentQueue>> bySender = new HashMap<>();
+
+    private volatile Map<String, Backlog> backlogs = Map.of();
 
     LoopQueues(EventExecutor loop, ComponentQueue.Services services) {
         this.loop = loop;
@@ -81,6 +84,20 @@ final class LoopQueues {
         tick(ofPools);
         bySender.clear();
         ofPools.values().forEach(queue -> queue.forEachSender(sender -> index(sender, queue)));
+        Map<String, Backlog> found = new HashMap<>();
+        ofComponents.forEach((domain, queue) -> found.put(domain, measure(queue)));
+        ofPools.forEach((key, queue) -> found.merge(key.domain(), measure(queue), Backlog::plus));
+        backlogs = found;
+    }
+
+    private static Backlog measure(ComponentQueue queue) {
+        ComponentBacklog backlog = queue.backlog();
+        return new Backlog(backlog.stanzas(), backlog.bytes(), backlog.age());
+    }
+
+    /** Returns what waited for each component at the latest tick. Thread-safe. */
+    Map<String, Backlog> backlogs() {
+        return backlogs;
     }
 
     private static <K> void tick(Map<K, ComponentQueue> queues) {
