@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.trestle.feature.federation.connect.ConnectionStepResult;
 import org.trestle.feature.federation.connect.ConnectionStepResult.Kind;
 import org.trestle.feature.federation.link.LinkStatus;
 import org.trestle.feature.federation.policy.DomainPair;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /** The federation service of a {@link FakeNode}. It reaches example.org, and finds an expired certificate everywhere else. */
 final class FakeFederation implements FederationAdminOperations {
@@ -26,8 +28,14 @@ final class FakeFederation implements FederationAdminOperations {
                 List.of(),
                 null,
                 List.of(
-                        new LinkStatus(partner, true, 2, 900, null, ""),
-                        new LinkStatus(new DomainPair("example.com", "example.net"), false, 0, 0, EXPIRED, "")),
+                        new LinkStatus(partner, true, new Backlog(2, 900, Duration.ofSeconds(1)), null, ""),
+                        new LinkStatus(new DomainPair("example.com", "example.net"), false, Backlog.NONE, EXPIRED, ""),
+                        new LinkStatus(
+                                new DomainPair("example.com", "slow.example"),
+                                false,
+                                new Backlog(250, 512_000, Duration.ofSeconds(35)),
+                                null,
+                                "")),
                 List.of(new FederationStatus.StreamStatus(
                         partner,
                         true,

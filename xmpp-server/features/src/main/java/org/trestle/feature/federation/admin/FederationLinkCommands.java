@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.BacklogOutput;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
@@ -28,6 +29,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /** The commands that list the links with other servers and test the connection to one. */
 final class FederationLinkCommands {
@@ -46,6 +48,7 @@ final class FederationLinkCommands {
             .with("sent", OutputSchema.NUMBER, Link::sent)
             .with("received", OutputSchema.NUMBER, Link::received)
             .with("queued", OutputSchema.NUMBER, Link::queued)
+            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Link::lastingBacklog)
             .with("problem", OutputSchema.TEXT, Link::problem);
 
     private static final OutputFields<Refusal> REFUSAL = OutputFields.<Refusal>of()
@@ -140,6 +143,7 @@ final class FederationLinkCommands {
     private static String text(Report report) {
         List<String> lines = new ArrayList<>();
         for (Link link : report.links()) {
+            Backlog backlog = link.lastingBacklog();
             String arrow =
                     link.direction().equals("in") ? " <- " : link.direction().equals("out") ? " -> " : " <-> ";
             lines.add(link.local() + arrow + link.remote() + " on " + link.node() + ": " + link.state()
@@ -149,6 +153,7 @@ final class FederationLinkCommands {
                                     + ", stream management " + link.management() + ", " + link.sent() + " sent, "
                                     + link.received() + " received")
                     + (link.queued() == 0 ? "" : ", " + link.queued() + " queued")
+                    + (backlog == null ? "" : " (" + backlog.describeSizeAndAge() + ")")
                     + (link.problem().isEmpty() ? "" : ": " + link.problem()));
         }
         if (lines.isEmpty()) {

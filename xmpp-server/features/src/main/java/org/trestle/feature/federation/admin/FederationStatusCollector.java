@@ -19,6 +19,7 @@ import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /** Collects the state of federation from all nodes. */
 final class FederationStatusCollector {
@@ -34,6 +35,7 @@ final class FederationStatusCollector {
      * @param direction {@code in}, {@code out} or {@code both}
      * @param state {@code up}, {@code idle}, {@code connecting} or {@code down}
      * @param since when the stream was authenticated; like the other properties of the stream, it is empty if there is none
+     * @param lastingBacklog null unless the oldest queued stanza has reached {@link Backlog#LASTING_AGE}
      */
     record Link(
             String node,
@@ -48,7 +50,8 @@ final class FederationStatusCollector {
             long sent,
             long received,
             long queued,
-            String problem) {
+            String problem,
+            @Nullable Backlog lastingBacklog) {
         static Link of(String node, List<String> row) {
             return new Link(
                     node,
@@ -63,7 +66,8 @@ final class FederationStatusCollector {
                     Long.parseLong(row.get(9)),
                     Long.parseLong(row.get(10)),
                     Long.parseLong(row.get(11)),
-                    row.get(12));
+                    row.get(12),
+                    Backlog.ofFields(row, 13));
         }
     }
 
@@ -92,7 +96,8 @@ final class FederationStatusCollector {
         for (FederationStatus.StreamStatus stream : status.streams()) {
             boolean outbound = stream.initiated() || stream.sent() > 0;
             LinkStatus link = outbound ? links.remove(stream.pair()) : null;
-            rows.add(List.of(
+            rows.add(withBacklog(
+                    link,
                     LINK,
                     stream.pair().local(),
                     stream.pair().remote(),
@@ -109,7 +114,8 @@ final class FederationStatusCollector {
         }
         for (LinkStatus link : links.values()) {
             ConnectionStepResult failure = link.failure();
-            rows.add(List.of(
+            rows.add(withBacklog(
+                    link,
                     LINK,
                     link.pair().local(),
                     link.pair().remote(),
@@ -129,6 +135,14 @@ final class FederationStatusCollector {
             rows.add(List.of(PORT, status.portFailure()));
         }
         return rows;
+    }
+
+    private static List<String> withBacklog(@Nullable LinkStatus link, String... fields) {
+        List<String> row = new ArrayList<>(List.of(fields));
+        if (link != null && link.queued().hasAge(Backlog.LASTING_AGE)) {
+            row.addAll(link.queued().toFields());
+        }
+        return row;
     }
 
     /** Queries the federation status of all nodes. Blocks for a few seconds if a node does not answer. */

@@ -1,9 +1,11 @@
 package org.trestle.feature.federation.link;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.feature.federation.policy.DomainPair;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /**
  * Tracks whether the remote server of a link is accepting stanzas, and tells the operator about backlogs, interruptions
@@ -13,7 +15,7 @@ final class LinkProgress {
     private static final Logger LOG = LoggerFactory.getLogger(LinkProgress.class);
 
     /** A connected link is reported as slow once its oldest stanza has waited this long. */
-    private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SLOW_NANOS = Backlog.LASTING_AGE.toNanos();
 
     /** The minimum interval between two log lines of one kind, because a peer can provoke them. */
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -24,7 +26,6 @@ final class LinkProgress {
     private long interruptionLoggedNanos;
     private long bouncesLoggedNanos;
     private int unloggedBounces;
-    private boolean slow;
 
     LinkProgress(DomainPair pair, StanzaBuffer queue, long now) {
         this.pair = pair;
@@ -69,15 +70,8 @@ final class LinkProgress {
         unloggedBounces += stanzas;
     }
 
-    /** Logs the start and the end of a backlog, and the recent bounces. Called about once a second. */
-    void tick(boolean connected, long now) {
-        if (!slow && connected && oldestAgeNanos(now) > SLOW_NANOS) {
-            slow = true;
-            LOG.info("federation link from {} to {} is slow: {}", pair.local(), pair.remote(), backlog(now));
-        } else if (slow && queue.isEmpty()) {
-            slow = false;
-            LOG.info("federation link from {} to {} has no backlog any more", pair.local(), pair.remote());
-        }
+    /** Logs the recent bounces. Called about once a second. */
+    void tick(long now) {
         if (unloggedBounces > 0 && now - bouncesLoggedNanos >= LOG_INTERVAL_NANOS) {
             LOG.info(
                     "federation link from {} to {} could not deliver {} stanzas, and has bounced them",
@@ -101,6 +95,10 @@ final class LinkProgress {
                         : "the peer reads more slowly than stanzas arrive")
                 + "; the oldest of " + queue.size() + " queued stanzas has waited "
                 + TimeUnit.NANOSECONDS.toSeconds(age) + " s";
+    }
+
+    Backlog measure(long now) {
+        return new Backlog(queue.size(), queue.bytes(), Duration.ofNanos(oldestAgeNanos(now)));
     }
 
     private long oldestAgeNanos(long now) {

@@ -21,6 +21,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -432,7 +433,7 @@ final class LinkSender {
         }
         replicator.tick();
         latePresence.tick();
-        progress.tick(isConnected(), now);
+        progress.tick(now);
         long timeout = services.queueTimeoutNanos();
         if (session != null && writer != null) {
             if (writer.isStalled(now, Math.min(timeout, STALL_TIMEOUT.toNanos()))) {
@@ -527,6 +528,10 @@ final class LinkSender {
 
     String backlog() {
         return isConnected() ? progress.backlog(services.federation.nanos()) : "";
+    }
+
+    Backlog measureQueue() {
+        return progress.measure(services.federation.nanos());
     }
 
     OutboundQueue queue() {

@@ -3,6 +3,7 @@ package org.trestle.feature.federation.link;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.federation.connect.ConnectionStepResult;
 import org.trestle.feature.federation.policy.DomainPair;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /**
  * The state of an outbound link on its owner.
@@ -13,7 +14,10 @@ import org.trestle.feature.federation.policy.DomainPair;
 public record LinkStatus(
         DomainPair pair,
         boolean connected,
-        int queuedStanzas,
-        long queuedBytes,
+        Backlog queued,
         @Nullable ConnectionStepResult failure,
-        String backlog) {}
+        String backlog) {
+    public int queuedStanzas() {
+        return (int) queued.stanzas();
+    }
+}

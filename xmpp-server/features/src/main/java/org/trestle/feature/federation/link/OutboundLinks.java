@@ -43,6 +43,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.FederationGateway;
@@ -100,6 +101,7 @@ public final class OutboundLinks implements FederationGateway {
     private final LostQueueDetector lostQueues = new LostQueueDetector(this::onQueueLost);
     private final BudgetShares linkShares;
     private volatile int size;
+    private volatile Map<String, Backlog> backlogs = Map.of();
     private boolean closed;
     private int ticks;
 
@@ -453,6 +455,7 @@ public final class OutboundLinks implements FederationGateway {
             return;
         }
         lostQueues.tick();
+        backlogs = measureBacklogs();
         if (links.isEmpty()) {
             return;
         }
@@ -475,6 +478,22 @@ public final class OutboundLinks implements FederationGateway {
         }
     }
 
+    private Map<String, Backlog> measureBacklogs() {
+        Map<String, Backlog> found = new HashMap<>();
+        for (DomainLink link : links.values()) {
+            LinkSender sender = link.sender();
+            if (sender != null && !sender.queue().stanzas().isEmpty()) {
+                found.merge(link.pair().remote(), sender.measureQueue(), Backlog::plus);
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public Map<String, Backlog> backlogs() {
+        return backlogs;
+    }
+
     /**
      * Starts to hand this node's outbound links over to its standby node. Returns false if there are no more links that
      * can be handed over.
@@ -489,14 +508,8 @@ public final class OutboundLinks implements FederationGateway {
         for (DomainLink link : links.values()) {
             LinkSender sender = link.sender();
             if (sender != null) {
-                StanzaBuffer queued = sender.queue().stanzas();
                 all.add(new LinkStatus(
-                        link.pair(),
-                        sender.isConnected(),
-                        queued.size(),
-                        queued.bytes(),
-                        sender.failure(),
-                        sender.backlog()));
+                        link.pair(), sender.isConnected(), sender.measureQueue(), sender.failure(), sender.backlog()));
             }
         }
         return all;
