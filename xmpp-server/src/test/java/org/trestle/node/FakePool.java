@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,7 +17,9 @@ import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -49,6 +53,14 @@ final class FakePool {
         beginCall("review", "media1", List.of("carol"));
         beginCall("sales", "media2", List.of("dave", "erin"));
         cluster.tables().watch("callbridge-drains", (before, after) -> CompletableFuture.runAsync(this::moveCalls));
+    }
+
+    /** Reports a lasting backlog for an instance. */
+    void slowDown(String instance) {
+        Backlog backlog = new Backlog(2100, 4_300_000, Duration.ofSeconds(35));
+        byte[] reply = RecipientBacklog.encode(List.of(new RecipientBacklog(
+                RecipientBacklog.Kind.COMPONENT, DOMAIN, backlog, backlog, Map.of(instance, backlog), true)));
+        cluster.rpc().register(RecipientBacklog.SUBJECT, request -> CompletableFuture.completedFuture(reply));
     }
 
     private static String connectionOf(String instance) {

@@ -43,6 +43,7 @@ import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
@@ -161,11 +162,15 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         Set<String> silentNodes = new ConcurrentSkipListSet<>();
         List<CompletionStage<BridgeMeasurement>> measurements =
                 addresses.stream().map(each -> measure(each, silentNodes)).toList();
+        Map<String, RecipientBacklog> backlogs =
+                Await.done(ServiceBacklogQuery.of(cluster, node -> true), Await.CHANGE_TIMEOUT);
         List<BridgeStatus> all = new ArrayList<>();
         for (int i = 0; i < addresses.size(); i++) {
             String address = addresses.get(i);
             BridgeMeasurement measured = Await.done(measurements.get(i), Await.CHANGE_TIMEOUT);
-            all.add(isPool(address) ? statusOfPool(address, measured) : statusOf(address, measured));
+            RecipientBacklog backlog = backlogs.get(address);
+            RecipientBacklog lasting = backlog != null && backlog.isLasting() ? backlog : null;
+            all.add(isPool(address) ? statusOfPool(address, measured, lasting) : statusOf(address, measured, lasting));
         }
         if (!silentNodes.isEmpty()) {
             request.progress("the backlogs and response times omit " + String.join(", ", silentNodes)
@@ -178,19 +183,20 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         return ConnectorLeases.isComponent(address) && pools.isPool(address);
     }
 
-    private BridgeStatus statusOf(String address, BridgeMeasurement measured) {
+    private BridgeStatus statusOf(String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting) {
         Lease lease = leases.of(address);
         return new BridgeStatus(
                 address,
                 instances(address, lease, measured),
                 nodes(address),
                 measured,
+                lasting == null ? null : lasting.total(),
                 failovers(address, lease),
                 ConnectorLeases.isComponent(address)
                         && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE);
     }
 
-    private BridgeStatus statusOfPool(String address, BridgeMeasurement measured) {
+    private BridgeStatus statusOfPool(String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting) {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
                 .sorted(Comparator.comparing(Lease.Ending::time).reversed())
@@ -200,10 +206,15 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         return new BridgeStatus(
                 address,
                 PoolReport.of(pools, address).stream()
-                        .map(BridgeStatus.Instance::of)
+                        .map(report -> BridgeStatus.Instance.of(
+                                report,
+                                lasting == null
+                                        ? null
+                                        : lasting.ofSlowInstances().get(report.name())))
                         .toList(),
                 nodes(address).stream().distinct().toList(),
                 measured,
+                lasting == null ? null : lasting.total(),
                 endings,
                 false);
     }

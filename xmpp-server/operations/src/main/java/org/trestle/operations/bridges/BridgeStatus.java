@@ -5,11 +5,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.BacklogOutput;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.pool.PoolReport;
 
@@ -17,6 +19,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * The state of a call bridge, a gateway or a service account, for display.
  *
  * @param nodes the nodes of its connections, beginning with the receiving one
+ * @param lastingBacklog null unless it has one
  * @param failovers the latest changes of its instance or node, newest first
  * @param isDraining whether the whole bridge is drained
  */
@@ -25,6 +28,7 @@ public record BridgeStatus(
         List<Instance> instances,
         List<String> nodes,
         BridgeMeasurement measured,
+        @Nullable Backlog lastingBacklog,
         List<Failover> failovers,
         boolean isDraining) {
     /**
@@ -32,18 +36,20 @@ public record BridgeStatus(
      * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}; in a pool, the label of a
      *     {@link PoolReport.State}
      * @param pool null unless the instance belongs to a pool
+     * @param lastingBacklog null unless the instance belongs to a pool and has one
      */
     record Instance(
             @Nullable String name,
             String host,
             String role,
             @Nullable Instant since,
-            @Nullable PoolReport pool) {
+            @Nullable PoolReport pool,
+            @Nullable Backlog lastingBacklog) {
         Instance(@Nullable String name, String host, String role, @Nullable Instant since) {
-            this(name, host, role, since, null);
+            this(name, host, role, since, null, null);
         }
 
-        static Instance of(PoolReport report) {
+        static Instance of(PoolReport report, @Nullable Backlog lastingBacklog) {
             Lease.Holder holder = report.holder();
             Lease.Ending ending = report.ending();
             String host = holder != null
@@ -52,7 +58,7 @@ public record BridgeStatus(
             Instant since = holder != null && report.state() == PoolReport.State.ACTIVE
                     ? holder.since().truncatedTo(ChronoUnit.SECONDS)
                     : null;
-            return new Instance(report.name(), host, report.state().label(), since, report);
+            return new Instance(report.name(), host, report.state().label(), since, report, lastingBacklog);
         }
 
         boolean isDraining() {
@@ -63,7 +69,7 @@ public record BridgeStatus(
             return (name == null ? "(no lease)" : name) + " at " + host + ", " + role
                     + (since == null ? "" : " since " + since)
                     + (isDraining() && !role.startsWith("drain") ? ", drained" : "")
-                    + load();
+                    + load() + (lastingBacklog == null ? "" : ", lasting backlog of " + lastingBacklog.describe());
         }
 
         String load() {
@@ -89,7 +95,8 @@ public record BridgeStatus(
             .optional("since", OutputSchema.TEXT, Instance::since)
             .optional("calls", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.calls())
             .optional("participants", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.participants())
-            .optional("draining", OutputSchema.FLAG, each -> each.isDraining() ? true : null);
+            .optional("draining", OutputSchema.FLAG, each -> each.isDraining() ? true : null)
+            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Instance::lastingBacklog);
 
     private static final OutputFields<Failover> FAILOVER = OutputFields.<Failover>of()
             .with("at", OutputSchema.TEXT, Failover::at)
@@ -114,7 +121,7 @@ public record BridgeStatus(
                     OutputSchema.TEXT,
                     each -> each.nodes.isEmpty() ? "no node" : String.join(", ", each.nodes))
             .optional("Draining", "draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
-            .with("Backlog", "backlog", OutputSchema.TEXT, each -> each.measured.backlog() + " stanzas")
+            .with("Backlog", "backlog", OutputSchema.TEXT, BridgeStatus::backlogText)
             .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
             .with(
@@ -129,6 +136,7 @@ public record BridgeStatus(
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
+            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)
             .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
             .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
             .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
@@ -148,6 +156,7 @@ public record BridgeStatus(
     public String summary() {
         return address + ": " + (nodes.isEmpty() ? "NOT CONNECTED" : "connected to " + String.join(", ", nodes))
                 + (isDraining ? "; draining" : "")
+                + (lastingBacklog == null ? "" : "; lasting backlog of " + lastingBacklog.describe())
                 + instances.stream()
                         .map(each -> "; " + each.role + " at " + each.host + each.load())
                         .collect(Collectors.joining());
@@ -155,6 +164,10 @@ public record BridgeStatus(
 
     private static Instant timeOf(Disconnect disconnect) {
         return disconnect.at().truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    private String backlogText() {
+        return lastingBacklog == null ? measured.backlog() + " stanzas" : lastingBacklog.describe();
     }
 
     private @Nullable String disconnectText() {

@@ -1,10 +1,12 @@
 package org.trestle.operations.sessions;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.server.ConnectedPeerInfo;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /**
  * A client session or call bridge connection in the cluster.
@@ -18,12 +20,21 @@ public record ConnectionInfo(
         String jid, String node, String role, @Nullable Details details) {
 
     /** The details that only the connection's node knows. */
-    public record Details(String address, boolean secured, Instant since) {}
+    public record Details(
+            String address,
+            boolean secured,
+            Instant since,
+            @Nullable Backlog lastingBacklog) {}
 
     /** Returns whether this is a call bridge connection. */
     public boolean isBridge() {
         return role.equals(roleName(ConnectedPeerInfo.Role.ACTIVE))
                 || role.equals(roleName(ConnectedPeerInfo.Role.STAND_BY));
+    }
+
+    @Nullable
+    Backlog lastingBacklog() {
+        return details == null ? null : details.lastingBacklog();
     }
 
     static String roleName(ConnectedPeerInfo.Role role) {
@@ -41,12 +52,17 @@ public record ConnectionInfo(
      */
     List<String> row() {
         Details known = Objects.requireNonNull(details);
-        return List.of(
+        List<String> row = new ArrayList<>(List.of(
                 jid,
                 role,
                 known.address(),
                 known.secured() ? "tls" : "plain",
-                known.since().toString());
+                known.since().toString()));
+        Backlog backlog = lastingBacklog();
+        if (backlog != null) {
+            row.addAll(backlog.toFields());
+        }
+        return row;
     }
 
     static ConnectionInfo of(String node, ConnectedPeerInfo online) {
@@ -54,7 +70,7 @@ public record ConnectionInfo(
                 online.jid(),
                 node,
                 roleName(online.role()),
-                new Details(online.address(), online.secured(), online.since()));
+                new Details(online.address(), online.secured(), online.since(), online.lastingBacklog()));
     }
 
     static ConnectionInfo of(String node, List<String> row) {
@@ -62,6 +78,6 @@ public record ConnectionInfo(
                 row.get(0),
                 node,
                 row.get(1),
-                new Details(row.get(2), row.get(3).equals("tls"), Instant.parse(row.get(4))));
+                new Details(row.get(2), row.get(3).equals("tls"), Instant.parse(row.get(4)), Backlog.ofFields(row, 5)));
     }
 }

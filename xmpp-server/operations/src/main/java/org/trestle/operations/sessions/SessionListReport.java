@@ -1,9 +1,11 @@
 package org.trestle.operations.sessions;
 
+import org.trestle.admin.alarm.BacklogOutput;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.sessions.ConnectionInfo.Details;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
 final class SessionListReport {
@@ -23,7 +25,8 @@ final class SessionListReport {
             .optional("since", OutputSchema.TEXT, connection -> {
                 Details details = connection.details();
                 return details == null ? null : details.since();
-            });
+            })
+            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, ConnectionInfo::lastingBacklog);
 
     private static final OutputFields<RefusedLogins> REFUSAL = OutputFields.<RefusedLogins>of()
             .with("cause", OutputSchema.TEXT, refused -> refused.line().cause().code())
@@ -90,7 +93,10 @@ final class SessionListReport {
                         .append("  since ")
                         .append(details.since());
             }
-            text.append(state(connection)).append('\n');
+            Backlog backlog = connection.lastingBacklog();
+            text.append(state(connection))
+                    .append(backlog == null ? "" : "  lasting backlog of " + backlog.describe())
+                    .append('\n');
         }
         long more = results.remaining();
         if (more > 0) {

@@ -35,7 +35,8 @@ record StatusOverview(ClusterReport cluster, @Nullable List<BridgeStatus> bridge
             long working = bridges.stream().filter(BridgeStatus::works).count();
             lines.add("Bridges: " + (bridges.isEmpty() ? "none" : working + " of " + bridges.size() + " working"));
             List<String> problemsFirst = bridges.stream()
-                    .sorted(Comparator.comparing(BridgeStatus::works))
+                    .sorted(Comparator.comparing(BridgeStatus::works)
+                            .thenComparing(each -> each.lastingBacklog() == null))
                     .map(BridgeStatus::summary)
                     .toList();
             lines.addAll(shortened(problemsFirst, MAX_BRIDGE_LINES, "xmpp callbridge status"));

@@ -35,6 +35,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalNode;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.server.ConnectedPeerInfo;
+import org.trestle.xmpp.endpoint.Backlog;
 
 /**
  * Node "here" queries node "there". A third node, "local", does not respond, so its sessions come from the directory.
@@ -79,6 +80,24 @@ final class SessionQueryTest {
     }
 
     @Test
+    void showsTheLastingBacklogOfASessionOnAnotherNode() {
+        Backlog backlog = new Backlog(3, 70_000, Duration.ofSeconds(12));
+        sessionQuery(
+                THERE,
+                there,
+                journal(1),
+                new ConnectedPeerInfo(
+                        "bob@example.com/phone", ConnectedPeerInfo.Role.SESSION, "192.0.2.7", true, NOON, backlog));
+        SessionQuery sessionQuery = sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1));
+        SessionPage page = now(sessionQuery.connected("bob", "", 1));
+        assertEquals(backlog, page.found().get(0).lastingBacklog());
+        assertEquals(
+                "bob@example.com/phone  there  192.0.2.7  TLS  since " + NOON
+                        + "  lasting backlog of 3 stanzas (69 KiB, up to 12 s old)\n",
+                SessionListReport.SESSIONS.text(new SessionListReport.Sessions("bob", page)));
+    }
+
+    @Test
     void queriesAllNodesAndUsesDirectoryForUnresponsiveOne() throws Exception {
         settings.domain("example.com");
         accounts.add("carol@example.com", "secret", false).toCompletableFuture().get();
@@ -100,7 +119,7 @@ final class SessionQueryTest {
         assertEquals(4, all.total());
         assertEquals(List.of("local"), all.unresponsive());
         assertEquals(
-                new ConnectionInfo.Details("192.0.2.7", true, NOON),
+                new ConnectionInfo.Details("192.0.2.7", true, NOON, null),
                 all.found().get(1).details());
         assertNull(all.found().get(2).details());
         assertEquals("active", all.found().get(3).role());
