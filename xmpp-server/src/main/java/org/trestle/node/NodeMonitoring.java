@@ -12,9 +12,11 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
+import org.trestle.operations.bridges.ServiceBacklogQuery;
 import org.trestle.operations.clock.ClockAlarms;
 import org.trestle.operations.cluster.ClusterCertificateAlarms;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
+import org.trestle.operations.diagnostics.alarms.BacklogAlarms;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.diagnostics.alarms.CertificateAlarms;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
@@ -126,6 +128,9 @@ final class NodeMonitoring {
                         restarts,
                         starvation,
                         new OverloadAlarms(config.node().name(), runtime.metrics),
+                        new BacklogAlarms(
+                                services.service::backlogs,
+                                () -> ServiceBacklogQuery.of(cluster, node -> !node.equals(cluster.self()))),
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
                         new ConfiguredLimitAlarms(

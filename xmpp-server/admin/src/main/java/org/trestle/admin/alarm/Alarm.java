@@ -138,6 +138,9 @@ public record Alarm(String type, String about, String reason, String description
     /** Stanzas arrive faster than the cluster commits them, so a node is slowing down its heaviest senders. */
     public static final String OVERLOADED = "overloaded";
 
+    /** Stanzas have waited for 10 s for a component or a service account, or 64 KiB of them for another server. {@code about} is the recipient's address. */
+    public static final String RECIPIENT_BACKLOG = "xmppRecipientBacklog";
+
     /** Other programs, the hypervisor or a limit withhold processor time, memory or disk time from a node. It replaces that node's alarm {@code overloaded}. */
     public static final String HOST_STARVED = "hostStarved";
 

@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,7 @@ import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.ConnectedPeerInfo;
 import org.trestle.server.DrainProgress;
+import org.trestle.server.RecipientBacklog;
 import org.trestle.server.RedirectTargets;
 import org.trestle.server.XmppServer;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
@@ -223,6 +225,12 @@ public final class XmppService {
     public Stream<ConnectedPeerInfo> online() {
         XmppServer running = server;
         return running == null ? Stream.empty() : running.online();
+    }
+
+    /** Returns what waits on this node for its recipients. */
+    public Collection<RecipientBacklog> backlogs() {
+        XmppServer running = server;
+        return running == null ? List.of() : running.backlogs();
     }
 
     /** Returns the call bridges whose active connection is on this node. */
