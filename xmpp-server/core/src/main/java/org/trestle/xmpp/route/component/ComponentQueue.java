@@ -22,6 +22,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.custody.WaitingStanzas;
+import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
@@ -394,12 +395,12 @@ final class ComponentQueue {
         unsent.forEach(each -> consumer.accept(each.envelope.session()));
     }
 
-    ComponentBacklog backlog() {
+    Backlog backlog() {
         removeConfirmed();
         Entry oldest = unconfirmed.isEmpty() ? unsent.peek() : unconfirmed.peek();
         return oldest == null
-                ? ComponentBacklog.NONE
-                : new ComponentBacklog(
+                ? Backlog.NONE
+                : new Backlog(
                         (long) unconfirmed.size() + unsent.size(),
                         bytes,
                         Duration.ofNanos(services.timers.nanos() - oldest.sinceNanos));

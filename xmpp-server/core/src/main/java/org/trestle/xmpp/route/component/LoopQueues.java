@@ -56,14 +56,14 @@ final class LoopQueues {
                 : Stream.concat(ofComponents.values().stream(), inPools.stream());
     }
 
-    ComponentBacklog backlog(String domain) {
+    Backlog backlog(String domain) {
         return Stream.concat(
                         Stream.ofNullable(ofComponents.get(domain)),
                         ofPools.entrySet().stream()
                                 .filter(each -> each.getKey().domain().equals(domain))
                                 .map(Map.Entry::getValue))
                 .map(ComponentQueue::backlog)
-                .reduce(ComponentBacklog.NONE, ComponentBacklog::plus);
+                .reduce(Backlog.NONE, Backlog::plus);
     }
 
     void advance() {
@@ -85,14 +85,9 @@ final class LoopQueues {
         bySender.clear();
         ofPools.values().forEach(queue -> queue.forEachSender(sender -> index(sender, queue)));
         Map<String, Backlog> found = new HashMap<>();
-        ofComponents.forEach((domain, queue) -> found.put(domain, measure(queue)));
-        ofPools.forEach((key, queue) -> found.merge(key.domain(), measure(queue), Backlog::plus));
+        ofComponents.forEach((domain, queue) -> found.put(domain, queue.backlog()));
+        ofPools.forEach((key, queue) -> found.merge(key.domain(), queue.backlog(), Backlog::plus));
         backlogs = found;
-    }
-
-    private static Backlog measure(ComponentQueue queue) {
-        ComponentBacklog backlog = queue.backlog();
-        return new Backlog(backlog.stanzas(), backlog.bytes(), backlog.age());
     }
 
     /** Returns what waited for each component at the latest tick. Thread-safe. */
