@@ -1,4 +1,4 @@
-package org.trestle.server;
+package org.trestle.feature.federation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,9 +7,12 @@ import static org.trestle.server.TestCluster.awaitCondition;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.server.FederatedNetwork.Site;
+import org.trestle.feature.federation.FederatedNetwork.Site;
+import org.trestle.server.RecipientBacklog;
+import org.trestle.server.Wire;
+import org.trestle.server.XmppServer;
 
-/** The queue of a link reaches the {@link BacklogMonitor}, also while the link has no connection. */
+/** The queue of a link counts as a backlog, also while the link has no connection. */
 @Tag("slow")
 final class RemoteServerBacklogTest {
     @Test
