@@ -42,7 +42,7 @@ final class StoreLimitsTest extends StoreFixture {
     @Test
     void theFileKeepsItsReleasedSchemaUntilAnOlderClusterIsUpgraded() throws Exception {
         start(2);
-        for (String level : List.of("5", "9")) {
+        for (String level : List.of("5", "10")) {
             await(cluster.node(0)
                     .tables
                     .commit(Change.of()
@@ -51,7 +51,7 @@ final class StoreLimitsTest extends StoreFixture {
                             .build()));
             chat("hello");
             cluster.node(0).feed.flush();
-            assertEquals(level.equals("9"), filesContain(0, "generated_ids"), "level " + level);
+            assertEquals(level.equals("10"), filesContain(0, "generated_ids"), "level " + level);
         }
     }
 
