@@ -42,6 +42,7 @@ import org.trestle.xmpp.route.bus.Envelope;
  *
  * <p>Thread-safe. A method with an endpoint runs on that endpoint's event loop.
  */
+@SuppressWarnings("EnumOrdinal") // The ordinals of CustodyUpdate.Answer are part of the protocol between nodes.
 public final class Custody implements ClusterSessionDirectory.Listener {
     /** A healthy recipient confirms a stanza sooner, which saves its replication. The value has no effect on safety. */
     static final Duration DELAY = Duration.ofMillis(200);

@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.StanzaCodec;
  * @param knownLoss the log index of the latest loss of a node whose stanzas the source has taken over, or {@link #INCOMPLETE} if further
  *     stanzas follow
  */
+@SuppressWarnings("EnumOrdinal") // The ordinals of Kind are part of the protocol between nodes.
 record CustodyUpdate(
         Source source, long serial, Kind kind, long knownLoss, List<OwedStanza> added, List<UUID> settled) {
 

@@ -26,6 +26,7 @@ import org.trestle.xmpp.session.Sessions;
  * @param login null unless the sender is a session
  * @param account the {@link AccountIdentity}, or null if the sender has no stored account
  */
+@SuppressWarnings("EnumOrdinal") // The ordinals of Priority are part of the protocol between nodes.
 record OwedSender(
         Jid address,
         String session,

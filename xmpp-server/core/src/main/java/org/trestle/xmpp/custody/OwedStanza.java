@@ -20,6 +20,7 @@ import org.trestle.xmpp.route.bus.RecipientSelectionMode;
  * @param session null if the recipient is a component
  * @param isRefused whether a node has given up on the stanza, so that only its error is still owed
  */
+@SuppressWarnings("EnumOrdinal") // The ordinals of RecipientSelectionMode are part of the protocol between nodes.
 record OwedStanza(
         UUID id,
         OwedSender sender,
