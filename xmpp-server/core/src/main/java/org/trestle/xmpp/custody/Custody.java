@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -331,7 +332,9 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         synchronized (lock) {
             List<OwedStanzaIndex.Entry> found = new ArrayList<>();
             owed.of(request.sender()).forEach(found::add);
-            found.forEach(each -> tickets.get(each.stanza().id()).share());
+            for (OwedStanzaIndex.Entry each : found) {
+                Objects.requireNonNull(tickets.get(each.stanza().id())).share();
+            }
             replicas.indexes().forEach(index -> index.of(request.sender()).forEach(found::add));
             found.removeIf(each -> each.position() <= request.after());
             found.sort(Comparator.comparingLong(OwedStanzaIndex.Entry::position));

@@ -101,11 +101,13 @@ final class CustodyReplicas {
     /** Removes the replicas of the matching sources, and returns their stanzas. */
     List<OwedStanza> removeIf(Predicate<Source> filter) {
         List<OwedStanza> removed = new ArrayList<>();
-        for (Source source : List.copyOf(bySource.keySet())) {
-            if (filter.test(source)) {
-                removed.addAll(bySource.remove(source).clear());
+        bySource.entrySet().removeIf(each -> {
+            boolean matches = filter.test(each.getKey());
+            if (matches) {
+                removed.addAll(each.getValue().clear());
             }
-        }
+            return matches;
+        });
         return removed;
     }
 

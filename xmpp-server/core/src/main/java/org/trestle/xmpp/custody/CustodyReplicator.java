@@ -27,6 +27,7 @@ import org.trestle.xmpp.custody.CustodyUpdate.Source;
  * Keeps the replica of this node's owed stanzas current on its standby, with one request in flight. Unlike the replication of sessions,
  * it never continues without a standby that does not answer. Thread-safe.
  */
+@SuppressWarnings("EnumOrdinal") // The ordinals of CustodyUpdate.Answer are part of the protocol between nodes.
 final class CustodyReplicator {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(30);
