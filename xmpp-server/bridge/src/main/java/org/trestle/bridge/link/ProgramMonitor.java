@@ -93,6 +93,7 @@ public final class ProgramMonitor {
     private int secondsUntilPing;
     private int secondsUntilReport;
     private int activeSeconds;
+    private int secondsSinceFirstReaction;
     private int workingSeconds;
     private int secondsWithoutAnswer;
     private int secondsWithoutOutput;
@@ -216,6 +217,7 @@ public final class ProgramMonitor {
         }
         if (!program.isThrottled()) {
             activeSeconds++;
+            secondsSinceFirstReaction += hasReacted ? 1 : 0;
             secondsWithoutAnswer = unanswered.isEmpty() ? 0 : secondsWithoutAnswer + 1;
             secondsWithoutOutput++;
             if (--secondsUntilPing <= 0) {
@@ -241,11 +243,15 @@ public final class ProgramMonitor {
         if (policy.expectsPingAnswers() && !hasReacted) {
             return new Report(hasHadTimeToStart ? ProgramState.UNRESPONSIVE : ProgramState.STARTING, null);
         }
-        if (hasHadTimeToStart) {
+        // A program that starts late answers its first ping only after the stanzas that precede it.
+        boolean ignoresPings = hasHadTimeToStart
+                && (!policy.expectsPingAnswers()
+                        || secondsSinceFirstReaction >= policy.responseTimeout().toSeconds());
+        if (ignoresPings) {
             policy.expect(PingHabit.IGNORES);
             messages.confirm(Long.MAX_VALUE);
         }
-        return new Report(ProgramState.WORKING, hasHadTimeToStart ? PingHabit.IGNORES : null);
+        return new Report(ProgramState.WORKING, ignoresPings ? PingHabit.IGNORES : null);
     }
 
     private boolean hangs() {
