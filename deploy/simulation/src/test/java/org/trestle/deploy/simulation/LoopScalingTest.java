@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,9 @@ import org.trestle.deploy.simulation.workload.SteadyWorkload;
 class LoopScalingTest {
     private static final double MAX_RATIO = 1.25;
     private static final int STANZAS = 200;
+
+    /** The counts of a single run vary by a fifth with its seed. */
+    private static final int RUNS = 3;
 
     /**
      * Limits with two loops. Unlike those of {@code MessageCostTest}, they include acknowledgements and the effect of
@@ -56,8 +60,9 @@ class LoopScalingTest {
         @Override
         public Outcome run(long seed, String defect, @Nullable Consumer<String> trace) {
             List<String> problems = new ArrayList<>();
-            Map<String, Long> withTwo = count(World.begin(seed, trace, defect), 2, problems);
-            count(World.begin(seed, trace, defect), 16, problems).forEach((subject, count) -> {
+            IntFunction<World> worlds = run -> World.begin(seed + run, trace, defect);
+            Map<String, Long> withTwo = average(worlds, 2, problems);
+            average(worlds, 16, problems).forEach((subject, count) -> {
                 long base = withTwo.get(subject);
                 String measured = subject + ": " + base + " with 2 loops, " + count + " with 16";
                 System.out.println("measured: " + measured);
@@ -66,6 +71,16 @@ class LoopScalingTest {
                 }
             });
             return new Outcome(seed, problems, List.of(), Map.of(), 0, 0);
+        }
+
+        private static Map<String, Long> average(IntFunction<World> worlds, int loops, List<String> problems) {
+            Map<String, Long> counts = new LinkedHashMap<>();
+            for (int run = 0; run < RUNS; run++) {
+                count(worlds.apply(run), loops, problems)
+                        .forEach((subject, count) -> counts.merge(subject, count, Long::sum));
+            }
+            counts.replaceAll((subject, sum) -> sum / RUNS);
+            return counts;
         }
 
         private static Map<String, Long> count(World world, int loops, List<String> problems) {
