@@ -114,6 +114,20 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     }
 
     @Test
+    void theFirstStanzaOfALateProgramDoesNotShowThatItIgnoresPings() {
+        policy.expect(PingHabit.ANSWERS);
+        start();
+        nodes.pass(40_000, node);
+        assertTrue(node.take().contains("unresponsive"));
+
+        monitor.consumes(Message.of(Message.Type.HEADLINE, BRIDGE, USER));
+        nodes.pass(11_000, node);
+        assertFalse(node.take().contains("ignores"));
+        nodes.pass(1000, node);
+        assertTrue(node.take().contains("ignores"));
+    }
+
+    @Test
     void aProgramThatHasNeverAnsweredIsNotJudged() {
         start();
         nodes.pass(300_000, node);
