@@ -49,7 +49,7 @@ public enum Defect {
     /** A sender's stanzas wait until the standby adopts a session on which their order depends. */
     NO_EARLY_ADOPTION("LivenessRule"),
     /** An owed stanza is acknowledged, although the standby does not get it. */
-    OWED_NOT_REPLICATED("NoLossRule"),
+    OWED_NOT_REPLICATED("NoLossRule|OrderingRule"),
     /** A sender continues on another node without copies of its owed stanzas. */
     OWED_NOT_CLAIMED("OrderingRule"),
     /** The stanzas of an ended session leave their component's queue. */
