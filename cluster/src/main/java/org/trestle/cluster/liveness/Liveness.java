@@ -312,7 +312,7 @@ public final class Liveness implements AutoCloseable {
             announce();
         }
         serve(quorum && running);
-        lostMembers.check(quorum && status.leading(), now);
+        lostMembers.check(quorum && status.leading(), lastQuorum, now);
         reportLeaseDecision();
     }
 

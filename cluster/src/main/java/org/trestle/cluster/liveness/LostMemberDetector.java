@@ -19,6 +19,9 @@ final class LostMemberDetector {
      */
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
 
+    /** How often a leader checks whether a quorum has confirmed it, while a verdict waits only for that. */
+    private static final int CHECKS_PER_PING = 10;
+
     private final PeerTransport transport;
     private final MemberEpochView members;
     private final MemberPinger pings;
@@ -78,8 +81,9 @@ final class LostMemberDetector {
      * Declares the members lost that have exited or have been silent for too long.
      *
      * @param leads whether this node is the leader and has a quorum; otherwise no member is declared lost
+     * @param lastQuorum the time until which a quorum has confirmed that there is no later leader
      */
-    void check(boolean leads, long now) {
+    void check(boolean leads, long lastQuorum, long now) {
         nextLossDeadline = now + lease.lease().toNanos();
         if (!leads) {
             leading = false;
@@ -95,12 +99,12 @@ final class LostMemberDetector {
         for (NodeId member : members.members()) {
             long epoch = members.epoch(member);
             if (!member.equals(transport.self()) && epoch != Liveness.NONE && !members.ended(member, epoch)) {
-                checkMember(member, epoch, now);
+                checkMember(member, epoch, lastQuorum, now);
             }
         }
     }
 
-    private void checkMember(NodeId member, long epoch, long now) {
+    private void checkMember(NodeId member, long epoch, long lastQuorum, long now) {
         Epoch seen = epochs.get(member);
         if (seen == null || seen.number() != epoch) {
             seen = new Epoch(epoch, now);
@@ -112,8 +116,15 @@ final class LostMemberDetector {
         long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
         // After an outage of the whole cluster, a member gets the same time to find the leader as a silent one.
         boolean isCutOff = pings.isCutOffAfter(member, epoch, seen.since() + timeoutNanos);
-        if (!gone && !isCutOff && silent < timeoutNanos) {
-            nextLossDeadline = now + Math.min(nextLossDeadline - now, timeoutNanos - silent);
+        // A later leader may have renewed the member's lease, and would commit this node's verdict all the same. The
+        // lease must
+        // therefore have expired while this node certainly led. Half of the margin allows for the drift of the clocks.
+        long unconfirmed = Math.max(0, now - lastQuorum - lease.margin().toNanos() / 2);
+        long remaining = timeoutNanos - silent + unconfirmed;
+        if (!gone && !isCutOff && remaining > 0) {
+            long pause =
+                    silent < timeoutNanos ? timeoutNanos - silent : lease.ping().toNanos() / CHECKS_PER_PING;
+            nextLossDeadline = now + Math.min(nextLossDeadline - now, pause);
             return;
         }
         if (Long.valueOf(epoch).equals(declaring.get(member))) {

@@ -48,6 +48,9 @@ final class LivenessCluster {
     /** Makes the leader look to its {@link BrokenLinkHandler} as if it had not committed its first entry. */
     boolean isLeaderUnsettled;
 
+    /** These nodes have not noticed that they were deposed. The production engine can need longer for that than the stand-in. */
+    final Set<NodeId> staleLeaders = new HashSet<>();
+
     /** The nodes that have forced an election. */
     final Set<NodeId> resigned = new HashSet<>();
 
@@ -114,7 +117,7 @@ final class LivenessCluster {
         View view = new View(node);
         Liveness liveness = Liveness.start(
                 node.transport(),
-                node.log(),
+                withStaleLeadership(node),
                 view,
                 announcer(node),
                 LEASE,
@@ -170,19 +173,32 @@ final class LivenessCluster {
                     if (!isLeaderUnsettled) {
                         return method.invoke(log, arguments);
                     }
-                    LogStatus real = log.status();
+
                     return method.getName().equals("status")
-                            ? new LogStatus(
-                                    false,
-                                    real.term(),
-                                    real.leader(),
-                                    real.commitIndex(),
-                                    real.appliedIndex(),
-                                    real.lastQuorumContact(),
-                                    real.members())
+                            ? withLeading(log.status(), false)
                             : CompletableFuture.failedFuture(
                                     new ClusterUnavailableException("no follower has caught up"));
                 });
+    }
+
+    private ReplicatedLog withStaleLeadership(TestNode node) {
+        return (ReplicatedLog) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ReplicatedLog.class},
+                (proxy, method, arguments) -> method.getName().equals("status") && staleLeaders.contains(node.id())
+                        ? withLeading(node.log().status(), true)
+                        : method.invoke(node.log(), arguments));
+    }
+
+    private static LogStatus withLeading(LogStatus real, boolean leading) {
+        return new LogStatus(
+                leading,
+                real.term(),
+                real.leader(),
+                real.commitIndex(),
+                real.appliedIndex(),
+                real.lastQuorumContact(),
+                real.members());
     }
 
     private LivenessCommands announcer(TestNode node) {

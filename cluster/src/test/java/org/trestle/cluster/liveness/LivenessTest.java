@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeBus.SendResult;
@@ -110,6 +111,30 @@ final class LivenessTest {
             watched.cluster.network().heal();
             assertTrue(watched.within(SECOND.multipliedBy(5), watched::allServe), "seed " + seed);
         }
+    }
+
+    /** The former leader still has its own lease when the member's timeout ends, and its verdict would reach the next leader. */
+    @Test
+    void aDeposedLeaderDoesNotDeclareAMemberLostWhoseLeaseItsSuccessorHasRenewed() {
+        LivenessCluster watched = LivenessCluster.serving(42, 3);
+        List<LivenessCluster.Process> roles = watched.byRole();
+        NodeId deposed = roles.get(0).node().id();
+        LivenessCluster.Process member = roles.get(1);
+        CompletableFuture<Void> healed = new CompletableFuture<>();
+        watched.declarationsPass = healed;
+        watched.staleLeaders.add(deposed);
+        for (LivenessCluster.Process follower : roles.subList(1, 3)) {
+            watched.cluster.network().silence(deposed, follower.node().id());
+            watched.cluster.network().silence(follower.node().id(), deposed);
+            watched.advance(Duration.ofMillis(900));
+        }
+        watched.advance(SECOND);
+        watched.cluster.network().heal();
+        watched.staleLeaders.clear();
+        healed.complete(null);
+        watched.advance(SECOND.multipliedBy(3));
+
+        assertEquals(List.of(), member.serving());
     }
 
     @Test
