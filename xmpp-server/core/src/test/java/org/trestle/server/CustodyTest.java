@@ -123,6 +123,22 @@ final class CustodyTest extends SmallMemoryCluster {
         assertNull(gateway.next());
     }
 
+    /** The former node is the first to reach the gateway. */
+    @ParameterizedTest
+    @EnumSource
+    void aLostNodeThatReturnsSendsNothingAheadOfWhatItsStandbyHasTakenOver(Sender kind) throws Exception {
+        Peer sender = owe(kind, "first");
+        send(sender, GATEWAY, "unacknowledged");
+        cluster.node(0).serve(false);
+        cluster.declareLost(cluster.node(0));
+        cluster.node(0).recover();
+        cluster.node(1).dropsFrames = frame -> true;
+        gateway = track(cluster.node(0).component("cb1"));
+        cluster.settle();
+
+        assertNull(gateway.next());
+    }
+
     @Test
     void aClaimFetchesMoreThanOneAnswerHolds() throws Exception {
         String[] bodies = {"a".repeat(600_000), "b".repeat(600_000), "c".repeat(600_000)};

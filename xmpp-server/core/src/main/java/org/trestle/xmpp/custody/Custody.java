@@ -1,5 +1,9 @@
 package org.trestle.xmpp.custody;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -421,18 +426,31 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             return;
         }
         replicas.removeIf(source -> true);
-        for (UUID id : replicated) {
-            WaitingStanza ticket = tickets.get(id);
-            // A buffer for a session keeps its stanzas, because its later ones would overtake them.
-            if (ticket != null && ticket.session() == null) {
-                ticket.markTakenOver();
-                forget(id, ticket);
-            }
-        }
+        leaveToStandby(Set.copyOf(replicated));
+    }
+
+    /**
+     * Gives up all of a sender's stanzas for a component, or none, because a remaining one could overtake those on the standby. A buffer
+     * for a session keeps its stanzas.
+     */
+    private void leaveToStandby(Set<UUID> replicated) {
+        Map<SenderAndComponent, List<UUID>> left = owed.all().stream()
+                .filter(each -> each.session() == null)
+                .collect(groupingBy(SenderAndComponent::of, LinkedHashMap::new, mapping(OwedStanza::id, toList())));
+        left.values().removeIf(ids -> !replicated.containsAll(ids));
+        waiting.abandon(left.keySet());
+        left.values().stream().flatMap(List::stream).forEach(id -> {
+            WaitingStanza ticket = Objects.requireNonNull(tickets.get(id));
+            ticket.abandon();
+            forget(id, ticket);
+        });
     }
 
     private void onServingChanged(boolean serving) {
         if (serving) {
+            synchronized (lock) {
+                waiting.stopAbandoning();
+            }
             replicator.schedule();
         } else {
             cancelClaims();

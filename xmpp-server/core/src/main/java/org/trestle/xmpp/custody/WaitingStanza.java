@@ -40,7 +40,7 @@ final class WaitingStanza implements QueueTicket {
     private List<EventExecutor> otherLoops = List.of();
     private volatile boolean isOwed;
     private volatile boolean isShared;
-    private volatile boolean isTakenOver;
+    private volatile boolean isAbandoned;
 
     /**
      * Creates a stanza with one holder.
@@ -118,8 +118,8 @@ final class WaitingStanza implements QueueTicket {
         isShared = true;
     }
 
-    void markTakenOver() {
-        isTakenOver = true;
+    void abandon() {
+        isAbandoned = true;
     }
 
     /** Records that an event loop queues a copy. Returns false if that loop has the stanza already. */
@@ -178,7 +178,7 @@ final class WaitingStanza implements QueueTicket {
     }
 
     @Override
-    public boolean isTakenOver() {
-        return isTakenOver;
+    public boolean isAbandoned() {
+        return isAbandoned;
     }
 }

@@ -46,6 +46,8 @@ public final class WaitingStanzas {
     private final Map<String, Sender> senders = new ConcurrentHashMap<>();
     private final AtomicLong lastNumber = new AtomicLong();
 
+    private volatile Set<SenderAndComponent> abandoned = Set.of();
+
     public WaitingStanzas(Timers timers) {
         this.timers = timers;
     }
@@ -94,7 +96,31 @@ public final class WaitingStanzas {
             sender.stanzas.add(added[0]);
             return sender;
         });
+        abandonIfListed(added[0]);
         return added[0];
+    }
+
+    /**
+     * Abandons the unacknowledged stanzas between these ends, as if this node had crashed. That includes those which its closing streams
+     * still add, until {@link #stopAbandoning}.
+     */
+    void abandon(Set<SenderAndComponent> ends) {
+        abandoned = Set.copyOf(ends);
+        senders.keySet()
+                .forEach(key -> find(key, any -> true, Integer.MAX_VALUE).forEach(this::abandonIfListed));
+    }
+
+    void stopAbandoning() {
+        abandoned = Set.of();
+    }
+
+    private void abandonIfListed(WaitingStanza stanza) {
+        if (!abandoned.isEmpty()
+                && stanza.envelope().source() instanceof Endpoint sender
+                && abandoned.contains(SenderAndComponent.of(
+                        sender.address(), stanza.envelope().stanza()))) {
+            stanza.abandon();
+        }
     }
 
     long nextNumber() {

@@ -27,8 +27,8 @@ public interface QueueTicket {
         return false;
     }
 
-    /** Returns whether this node was declared lost, and its standby has taken the stanza over. */
-    default boolean isTakenOver() {
+    /** Returns whether this node was declared lost, and its standby has taken over this stanza or an earlier one of its sender. */
+    default boolean isAbandoned() {
         return false;
     }
 }

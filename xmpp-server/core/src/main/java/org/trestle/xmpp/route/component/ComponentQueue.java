@@ -97,8 +97,8 @@ final class ComponentQueue {
 
         /** Returns whether another node sends the stanza again, because the sender continues there or that node has taken it over. */
         boolean willBeResent() {
-            if (ticket.isOwed()) {
-                return ticket.isTakenOver();
+            if (ticket.isOwed() || ticket.isAbandoned()) {
+                return ticket.isAbandoned();
             }
             return (envelope.sequenceNumber() != 0 || envelope.stanza() instanceof Presence)
                     && envelope.source() instanceof Endpoint sender
