@@ -14,6 +14,7 @@ import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.Workload.SecondaryResult;
+import org.trestle.deploy.bench.client.CpuTimeSample;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
@@ -40,6 +41,7 @@ public final class StressBench {
     private static final int LIGHT_RATE = 300;
     private static final int MANY_LOOPS_RATE = 1500;
     private static final int OVERLOAD_FACTOR = 3;
+    private static final double MAX_COMPILER_SHARE = 0.03;
     private static final int SLOW_MILLIS = 10;
     private static final int SLOWER_MILLIS = 30;
 
@@ -169,6 +171,7 @@ public final class StressBench {
         if (!only.contains("flushes")) {
             load.saturate(1, warmUpSeconds);
         }
+        awaitCompilers(load);
         try (LoadGenerator quiet = new LoadGenerator(LoadGenerator.LOOPBACK_NETWORK, load.senders())) {
             Bystanders bystanders = new Bystanders(quiet, load);
             double before = peak(load);
@@ -195,6 +198,22 @@ public final class StressBench {
             results.add(new SecondaryResult(ResultUnits.MISSING_ALARM, alarm ? 0 : 1, List.of()));
             return results;
         }
+    }
+
+    /**
+     * Keeps the nodes busy until their compilers have almost finished, for at most three further warm-ups. The peak would otherwise rise
+     * during the measurement. A short overload comes first, because it runs code of its own.
+     */
+    private void awaitCompilers(RoomLoad load) throws IOException {
+        int time = Math.max(1, seconds / 6);
+        load.measureAndDrain(load.offer((int) (OVERLOAD_FACTOR * peak(load)), time), time);
+        for (int waited = 0; waited < 3 * warmUpSeconds; waited += time) {
+            CpuTimeSample used = load.saturate(3, time).cpu();
+            if (used.compilerMicros() < MAX_COMPILER_SHARE * used.serverMicros()) {
+                return;
+            }
+        }
+        System.out.println("  the compilers have not finished; use a longer warm-up");
     }
 
     /** Returns the higher throughput of senders that have one or three messages in flight. */
