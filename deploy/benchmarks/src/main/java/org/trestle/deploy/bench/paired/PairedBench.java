@@ -1,5 +1,9 @@
 package org.trestle.deploy.bench.paired;
 
+import static org.trestle.deploy.bench.paired.PairedControls.ALL_LOADS;
+import static org.trestle.deploy.bench.paired.PairedControls.EQUAL;
+import static org.trestle.deploy.bench.paired.PairedControls.PLANTED;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,12 +44,12 @@ public final class PairedBench {
       --rate N           chat messages per second and cluster, to which the other rates are proportional (default 40)
       --seconds N        duration of each load (default 12)
       --warm-stanzas N   stanzas per load and cluster before that (default 900)
-      --samples N        rounds, each with new processes in other positions (default 3)
+      --samples N        rounds, each with new processes in other positions (default 3); up to three times as many while a control fails
     """;
 
-    private static final String EQUAL = "Control: equal";
-    private static final String PLANTED = "Control: " + PlantedSlowdown.PERCENT + " % planted";
-    private static final String ALL_LOADS = "All loads";
+    /** While a control fails, a run continues for up to this many times its rounds. */
+    private static final int MAX_ROUNDS_FACTOR = 3;
+
     private static final int BASELINE = 0;
     private static final int CONTROL = 1;
     private static final int WARM_UP_IN_FLIGHT = 24;
@@ -115,8 +119,20 @@ public final class PairedBench {
             System.out.println("round " + (round + 1) + " of " + rounds);
             runRound(round);
         }
+        // Only the controls decide when the run ends, so the result of a build cannot influence it.
+        int finished = rounds;
+        while (!PairedControls.pass(resultsAfter(finished)) && finished < MAX_ROUNDS_FACTOR * rounds) {
+            System.out.println("inconclusive, because a control fails; adding round " + (finished + 1));
+            runRound(finished++);
+        }
+        Results results = resultsAfter(finished);
+        System.out.print(PairedControls.warning(results));
+        return results;
+    }
+
+    private Results resultsAfter(int finishedRounds) {
         Results results = new Results();
-        results.note(Results.ROUNDS, rounds);
+        results.note(Results.ROUNDS, finishedRounds);
         results.note("seconds", seconds);
         results.note("reference", builds.get(BASELINE).column);
         builds.stream()

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.paired.PairedControls;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /** Generates the result page, and the figures of the README, the profile and the page about sizing, from the result files of a checkout. */
@@ -66,6 +67,7 @@ final class PublishedPages {
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
                 .append(results.fill(workload.conditions + " Samples per server: {rounds}. Load average: {load}.\n\n"))
                 .append(results.table())
+                .append(workload == PublishedWorkload.PAIRED ? PairedControls.warning(results) : "")
                 .append(comparisonWithBaseline(results)));
         return text.toString();
     }

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Objects;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
+import org.trestle.deploy.bench.paired.PairedControls;
 import org.trestle.deploy.bench.stress.NeighborWorkload;
 
 /** The limits that the published results of a release must keep. */
@@ -110,6 +111,9 @@ enum ReleaseLimit {
         List<Results.Row> measured = rows.stream()
                 .filter(row -> units.contains(row.unit()) && row.median(own) != null)
                 .toList();
+        if (workload == PAIRED && !measured.isEmpty() && !PairedControls.pass(results)) {
+            return "**inconclusive**";
+        }
         if (measured.stream().anyMatch(row -> value(row, own) > limit)) {
             return "**exceeded**";
         }

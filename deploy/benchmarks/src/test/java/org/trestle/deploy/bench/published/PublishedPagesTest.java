@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
 import org.trestle.testing.Repository;
@@ -78,6 +80,23 @@ final class PublishedPagesTest {
                 "loses or repeats | 0 | 9.9.9 | [**exceeded**]")) {
             assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1.01, 1.04, true", "1.01, 1.025, false", "0.97, 1.05, false", "1.00, 1.08, false"})
+    void aPairedRunKeepsItsLimitOnlyIfItsControlsPass(
+            String equal, String planted, boolean passes, @TempDir Path checkout) throws IOException {
+        PublishedPages pages = pagesWith(checkout, PublishedWorkload.PAIRED, """
+                server|Trestle|9.9.9
+                workload|All loads|relative CPU time
+                sample|Trestle|0.96
+                sample|Control: equal|%s
+                sample|Control: 5 %% planted|%s
+                """.formatted(equal, planted));
+
+        String verdict = passes ? "[kept]" : "[**inconclusive**]";
+        assertTrue(pages.profile().contains("the previous release | 9.9.9 | " + verdict), pages.profile());
+        assertEquals(!passes, pages.page().contains("This run is inconclusive"));
     }
 
     @Test
