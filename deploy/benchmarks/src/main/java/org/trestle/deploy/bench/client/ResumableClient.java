@@ -101,7 +101,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     private void transmit(String stanza) {
         AuthenticatingConnection current = connection;
-        boolean isResuming = connecting != null && !resumptionId.isEmpty();
+        boolean isResuming = (connecting != null || (current == null && disconnectExpected)) && !resumptionId.isEmpty();
         if (current == null && !isResuming) {
             return; // The generator knows of the disconnection.
         }

@@ -15,9 +15,11 @@ import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.paired.PairedBench;
+import org.trestle.deploy.bench.paired.PairedControls;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.size.SizeBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
 import org.trestle.deploy.bench.stress.StressBench;
 import org.trestle.deploy.bench.turn.TurnBench;
@@ -33,7 +35,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
-              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, regressions, stress, neighbor, relay (default all)
+              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, regressions and relay
               --baseline-name N  the heading of its column (default its version)
               --samples N        take this many samples instead of the published number; the pages state it
@@ -154,7 +156,8 @@ public final class PublishedBench {
         }
         BenchmarkRunner.writeResults(checkout.resolve(PublishedPages.RESULTS), workload.id(), results);
         new PublishedPages(checkout).write();
-        return results.rows().stream().allMatch(row -> row.failures().isEmpty());
+        return results.rows().stream().allMatch(row -> row.failures().isEmpty())
+                && (workload != PublishedWorkload.PAIRED || PairedControls.pass(results));
     }
 
     private Results measure(PublishedWorkload workload) throws IOException {
@@ -180,6 +183,9 @@ public final class PublishedBench {
             BenchmarkArguments relay = new BenchmarkArguments(options);
             return TurnBench.measureSinglePackets(
                     distribution, releases, scratch, relay.number("--seconds", 1, 1), relay.number("--samples", 1, 1));
+        }
+        if (workload == PublishedWorkload.SIZES) {
+            return SizeBench.measure(distribution, scratch, new BenchmarkArguments(options));
         }
         if (workload == PublishedWorkload.NEIGHBOR) {
             return NeighborBench.measure(distribution, scratch, new BenchmarkArguments(options));

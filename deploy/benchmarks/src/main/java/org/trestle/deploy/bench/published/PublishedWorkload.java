@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.published;
 import java.util.Locale;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.pause.PauseBench;
+import org.trestle.deploy.bench.size.SizeBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
 import org.trestle.deploy.bench.stress.StressBench;
 
@@ -37,6 +38,7 @@ enum PublishedWorkload {
             "--only office --accounts 250 --department 250 --warm-up 30 --samples 5",
             "{accounts} users log in, fetch their rosters and become available, in departments of {department} who are each"
                     + " other's contacts."),
+    SIZES("Recommended sizes", "--department 50 --seconds 30", SizeBench.CONDITIONS),
     REGRESSIONS(
             "Large rooms, the edge and failover time",
             "--warm-up 15 --seconds 6 --samples 3",

@@ -106,10 +106,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         Files.writeString(csv, users);
         runCommand("", "user", "import", csv.toString());
         for (int first = 0; settings.department() > 0 && first < settings.users(); first += settings.department()) {
-            runCommand("", "group", "add", "Department " + first);
+            console().run(0, "group", "add", "Department " + first);
             List<String> words = new ArrayList<>(List.of("group", "member", "add", "Department " + first));
             words.addAll(settings.departmentOf(first));
-            runCommand("", words.toArray(String[]::new));
+            console().run(0, words.toArray(String[]::new));
         }
         for (int i = 1; i <= 2; i++) {
             runCommand(SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
@@ -261,7 +261,12 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     /** Sends SIGKILL to the first node, which created the cluster and is therefore normally its leader. */
     public void killFirstNode() throws IOException {
-        nodes.get(0).kill();
+        kill(0);
+    }
+
+    /** Sends SIGKILL to a node. */
+    public void kill(int node) throws IOException {
+        nodes.get(node).kill();
     }
 
     /** Runs the garbage collection and the trimming of the C heap that an idle node runs every few minutes. */
