@@ -3,6 +3,7 @@ package org.trestle.xmpp.custody;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.toSet;
 
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -388,8 +389,14 @@ public final class Custody implements ClusterSessionDirectory.Listener {
 
     private void takeOver(List<OwedStanza> stanzas) {
         // A sender that has continued on this node has claimed its stanzas already.
-        List<Copy> copies = copy(
-                stanzas.stream().filter(each -> !tickets.containsKey(each.id())).toList());
+        Set<Jid> unclaimed = stanzas.stream()
+                .filter(each -> !tickets.containsKey(each.id()))
+                .map(each -> each.sender().address())
+                .collect(toSet());
+        // Another event loop may have a sender's earlier stanzas, and the later ones must queue behind copies of them.
+        List<Copy> copies = copy(stanzas.stream()
+                .filter(each -> unclaimed.contains(each.sender().address()))
+                .toList());
         if (!copies.isEmpty()) {
             EventExecutor loop = cluster.bus().loop();
             loop.execute(() -> route(copies, loop, this::standIn));
