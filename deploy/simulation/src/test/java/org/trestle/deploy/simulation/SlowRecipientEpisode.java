@@ -53,6 +53,12 @@ final class SlowRecipientEpisode {
     /** This exceeds the 7 MiB that may wait for one connection. */
     private static final int BEYOND_BOUND_BYTES = 10 << 20;
 
+    /** A user of another server may fill only a quarter of a component's queue. */
+    private static final int BEYOND_REMOTE_BOUND_BYTES = 3 << 20;
+
+    /** Those bytes use up the other server's rate limit for this long, whoever their recipient is. */
+    private static final Duration RATE_LIMIT_RECOVERY = Duration.ofSeconds(10);
+
     private final World world;
     private final SimCluster cluster;
     private final SlowRecipient.Kind kind;
@@ -102,7 +108,7 @@ final class SlowRecipientEpisode {
         Runnable restart = kind.isAsleep() ? killNodeOfRecipient() : () -> {};
         if (exceedsBound) {
             injected.add("BEYOND_BOUND");
-            world.timers().advanceUntil(traffic.sendLargeMessages(sender, BEYOND_BOUND_BYTES), Duration.ofSeconds(10));
+            exceedBound(sender);
         }
         judge(sender, windowMillis);
         restart.run();
@@ -191,6 +197,15 @@ final class SlowRecipientEpisode {
         traffic.rule().stopMeasuring();
         waiter.await("LivenessRule is decided", traffic.rule()::isDecided, traffic.rule()::pending);
         traffic.endWindow();
+    }
+
+    private void exceedBound(String sender) {
+        boolean isRemote = sender.equals(Workload.REMOTE_USER);
+        int bytes = isRemote ? BEYOND_REMOTE_BOUND_BYTES : BEYOND_BOUND_BYTES;
+        world.timers().advanceUntil(traffic.sendLargeMessages(sender, bytes), Duration.ofSeconds(10));
+        if (isRemote) {
+            world.timers().advance(RATE_LIMIT_RECOVERY);
+        }
     }
 
     private void disturb(String sender, List<Disturbance> plan) {
