@@ -7,6 +7,7 @@ import static org.trestle.deploy.support.ProcessCluster.DOMAIN;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -126,6 +127,10 @@ final class SlowRecipientIT {
         String secret = cluster.addBridge("bridge");
         ConnectorProcess connector = closing.add(new ConnectorProcess(cluster.node(1), "connector", "bridge"));
         connector.useDistribution(connectorBuild);
+        // The earliest connectors know only the nodes' fingerprints.
+        Path config = cluster.node(1).directory().resolveSibling("connector/connector.conf");
+        Files.writeString(
+                config, Files.readString(config).replaceAll("(?m)^ *cluster-ca = .*|, srv-domain = null", ""));
         connector.start();
         bridge = closing.add(TestComponent.connect(
                 new InetSocketAddress("127.0.0.1", connector.componentPort()), "bridge." + DOMAIN, secret));
