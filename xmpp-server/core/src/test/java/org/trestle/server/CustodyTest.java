@@ -8,7 +8,9 @@ import static org.trestle.server.ReplicatedClusterFixture.enabled;
 import static org.trestle.server.TestCluster.await;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -19,9 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Stanzas that are acknowledged while they wait for a gateway or a sleeping session. Each node is the standby of the previous one. */
@@ -139,6 +144,22 @@ final class CustodyTest extends SmallMemoryCluster {
         assertNull(gateway.next());
     }
 
+    /** The standby has the first stanza on the event loop of the sender's earlier connection, and takes the second one over on another. */
+    @Test
+    void aStandbyThatHasOnlyTheEarlierStanzasTakesOverAllOfThem() throws Exception {
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "first").breakConnection();
+        Peer visit = connect(Sender.COMPONENT_WITH_SEQUENCES, 1);
+        visit.breakConnection();
+        Peer sender = connect(Sender.COMPONENT_WITH_SEQUENCES, 0);
+        send(sender, GATEWAY, "second");
+        assertAcknowledged(Sender.COMPONENT_WITH_SEQUENCES, sender);
+        lose(0);
+        var earlierLoop = visit.endpoint().loop();
+        cluster.node(1).dropsFrames = frame -> earlierLoop.inEventLoop();
+
+        expectOnlyAtGateway("first", "second");
+    }
+
     @Test
     void aClaimFetchesMoreThanOneAnswerHolds() throws Exception {
         String[] bodies = {"a".repeat(600_000), "b".repeat(600_000), "c".repeat(600_000)};
@@ -186,7 +207,7 @@ final class CustodyTest extends SmallMemoryCluster {
 
     @Test
     void aReturnedStanzaIsNotDeliveredByAStandbyThatHasMissedItsRemoval() throws Exception {
-        Peer sender = owe(Sender.COMPONENT_WITH_SEQUENCES, "returned");
+        Peer sender = owe(Sender.CLIENT_WITHOUT_RESUMPTION, "returned");
         var handler = cluster.node(1).answers.remove(UPDATES);
         cluster.node(1).answers.put(UPDATES, request -> {
             cluster.node(1).answers.remove(UPDATES);
@@ -194,7 +215,7 @@ final class CustodyTest extends SmallMemoryCluster {
         });
         pass(12);
         Stanza error = sender.expectError(Condition.RECIPIENT_UNAVAILABLE, GATEWAY.toString());
-        assertFalse(error.toString().contains("may or may not"), error::toString);
+        assertFalse(error.children().toString().contains("may or may not"), error::toString);
         assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) > 0);
         gateway = track(cluster.node(2).component("cb1"));
         lose(0);
@@ -258,6 +279,39 @@ final class CustodyTest extends SmallMemoryCluster {
             healthy.expectMessage("y".repeat(20_000));
             assertNull(each.next());
         }
+    }
+
+    /** Together, the senders exceed the connection's queue before those of their own nodes. */
+    @Test
+    void theNextConnectionGetsNoStanzaThatTheFormerOneHasReturned() throws Exception {
+        gateway.blockWrites();
+        List<Peer> senders = List.of(anonymous(0), anonymous(1), anonymous(2));
+        Set<String> accepted = new HashSet<>();
+        int returnedByConnection = 0;
+        for (int i = 0; i < 120; i++) {
+            Peer sender = senders.get(i % senders.size());
+            String id = "stanza-" + i;
+            Element body = Element.of("body", Namespaces.CLIENT)
+                    .text("x".repeat(100_000))
+                    .build();
+            sender.send(new Message(Message.Type.CHAT, GATEWAY, null, id, null, Payload.of(body)));
+            cluster.settle();
+            Stanza error = sender.next();
+            if (error == null) {
+                accepted.add(id);
+            } else if (error.children().toString().contains("may or may not")) {
+                returnedByConnection++;
+            }
+        }
+        assertTrue(returnedByConnection > 0);
+        gateway.breakConnection();
+        gateway = track(cluster.node(1).component("cb1"));
+        cluster.settle();
+
+        for (Stanza each = gateway.next(); each != null; each = gateway.next()) {
+            assertTrue(accepted.remove(each.id()), each.id());
+        }
+        assertEquals(Set.of(), accepted);
     }
 
     /** Connects the sender. A component continues its sequence behind the stanzas that were sent so far. */

@@ -17,6 +17,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.route.bus.DeliveryReceipt;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
@@ -105,6 +106,8 @@ final class FrameDispatcher {
         }
         if (frame instanceof Frame.Receipts receipts) {
             components.onReceipts(receipts);
+        } else if (frame instanceof Frame.Refusal refusal) {
+            components.onRefusal(refusal);
         } else if (frame instanceof Frame.ConnectionClosed closed) {
             components.onConnectionClosed(closed.connection());
         } else if (frame instanceof Frame.ComponentDisconnected disconnected) {
@@ -126,7 +129,7 @@ final class FrameDispatcher {
         }
     }
 
-    private void receiveStanza(NodeId node, Frame.RoutedStanza routed, @Nullable Runnable receipt) {
+    private void receiveStanza(NodeId node, Frame.RoutedStanza routed, @Nullable DeliveryReceipt receipt) {
         Stanza stanza = routed.stanza();
         StanzaSource source = new OtherNodeStanzaSource(
                 link, node, sourceOf(stanza), new SequenceId(routed.session()).session(), priorityOf(routed));

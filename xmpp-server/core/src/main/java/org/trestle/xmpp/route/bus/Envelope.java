@@ -33,7 +33,7 @@ public record Envelope(
         String session,
         int sequenceNumber,
         boolean mayBeResent,
-        @Nullable Runnable receipt,
+        @Nullable DeliveryReceipt receipt,
         QueueTicket ticket)
         implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
@@ -49,7 +49,7 @@ public record Envelope(
             String session,
             int sequenceNumber,
             boolean mayBeResent,
-            @Nullable Runnable receipt) {
+            @Nullable DeliveryReceipt receipt) {
         this(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, QueueTicket.NONE);
     }
 
@@ -109,7 +109,7 @@ public record Envelope(
     @Override
     public void written() {
         if (receipt != null) {
-            receipt.run();
+            receipt.confirm();
         }
     }
 
@@ -123,7 +123,7 @@ public record Envelope(
         return hops > 0 && stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null;
     }
 
-    public Envelope withReceipt(Runnable confirmation) {
+    public Envelope withReceipt(DeliveryReceipt confirmation) {
         return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, confirmation);
     }
 

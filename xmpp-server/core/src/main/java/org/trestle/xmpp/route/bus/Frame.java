@@ -55,6 +55,9 @@ public sealed interface Frame {
      */
     record Receipts(Map<Long, Integer> numbersByQueue) implements Frame {}
 
+    /** Reports that a {@link Tracked} stanza was returned to its sender. Requires feature level 11. */
+    record Refusal(long queueId, int number) implements Frame {}
+
     /**
      * Reports that a component connection has closed. Any stanza that no earlier {@link Receipts} frame has confirmed
      * was not delivered.

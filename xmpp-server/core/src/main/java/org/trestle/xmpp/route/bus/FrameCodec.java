@@ -125,6 +125,14 @@ public final class FrameCodec {
         return out;
     }
 
+    public static ByteBuf encode(ByteBufAllocator allocator, Frame.Refusal refusal) {
+        return allocator
+                .buffer(1 + Long.BYTES + Integer.BYTES)
+                .writeByte(FrameType.REFUSAL)
+                .writeLong(refusal.queueId())
+                .writeInt(refusal.number());
+    }
+
     public static ByteBuf encode(ByteBufAllocator allocator, Frame.ConnectionClosed closed) {
         ByteBuf out = allocator.buffer(64).writeByte(FrameType.CONNECTION_CLOSED);
         StanzaCodec.text(out, closed.connection());
@@ -181,6 +189,7 @@ public final class FrameCodec {
                     }
                     yield new Frame.Receipts(numbersByQueue);
                 }
+                case FrameType.REFUSAL -> new Frame.Refusal(in.readLong(), in.readInt());
                 case FrameType.CONNECTION_CLOSED -> new Frame.ConnectionClosed(StanzaCodec.text(in));
                 case FrameType.COMPONENT_DISCONNECTED -> new Frame.ComponentDisconnected(StanzaCodec.text(in));
                 case FrameType.PAUSE, FrameType.RESUME ->

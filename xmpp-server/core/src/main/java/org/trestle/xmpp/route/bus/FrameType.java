@@ -17,6 +17,7 @@ public final class FrameType {
 
     static final int BROADCAST = 0x19;
     static final int BROADCAST_REQUEST = 0x1a;
+    static final int REFUSAL = 0x1b;
 
     /** A batch of session replication records. */
     public static final int REPLICATION = 0x20;

@@ -79,6 +79,9 @@ final class ComponentQueue {
         final long sinceNanos;
         boolean wasSent;
 
+        /** Whether a connection had no room for the stanza. The next one must not get it, but the error may have been lost. */
+        boolean wasRefused;
+
         /** What must complete before a pool's stanza can be sent, or null. */
         @Nullable
         CompletableFuture<?> awaited;
@@ -218,6 +221,9 @@ final class ComponentQueue {
             release(unsent.remove(), null).release();
             return true;
         }
+        if (next.wasRefused) {
+            return refuseNext(StanzaBouncer.QUEUE_FULL.withUnknownOutcome());
+        }
         if (services.pools.isPool(domain)) {
             return handleInPool(next);
         }
@@ -284,7 +290,7 @@ final class ComponentQueue {
             ticket.release();
         } else {
             ticket.refuse(
-                    refused.mayArrive() ? StanzaBouncer.COMPONENT_LOST : error,
+                    refused.mayArrive() && !refused.wasRefused ? StanzaBouncer.COMPONENT_LOST : error,
                     task -> ComponentRouter.execute(loop, task),
                     qualified -> services.bounces.bounce(refused.envelope, qualified));
         }
@@ -367,11 +373,12 @@ final class ComponentQueue {
 
     /** Makes the unconfirmed stanzas the next ones to be sent. */
     private void rewind() {
-        endTransfer();
         while (!unconfirmed.isEmpty()) {
+            unconfirmed.getLast().wasRefused = transfer != null && transfer.isRefused(unconfirmed.size());
             waitingSenders.add(unconfirmed.getLast().envelope.session());
             unsent.addFirst(unconfirmed.removeLast());
         }
+        endTransfer();
     }
 
     private void endTransfer() {

@@ -25,6 +25,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.ComponentDeliveryAckSender;
+import org.trestle.xmpp.route.bus.DeliveryReceipt;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
@@ -198,6 +199,10 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         transfers.confirm(received);
     }
 
+    public void onRefusal(Frame.Refusal refusal) {
+        transfers.onRefusal(refusal);
+    }
+
     /** Resends the unconfirmed stanzas of a connection that has closed. */
     public void onConnectionClosed(String connection) {
         connections.closed(connection);
@@ -209,11 +214,24 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         connections.expectReconnect(domain);
     }
 
-    /** Returns the task that confirms a stanza to the node that has sent it. */
-    public Runnable receipt(NodeId sender, Frame.Tracked tracked) {
+    /** Returns the receipt of a stanza for the node that has sent it. */
+    public DeliveryReceipt receipt(NodeId sender, Frame.Tracked tracked) {
         long queueId = tracked.queueId();
         int number = tracked.number();
-        return () -> receipts.written(sender, queueId, number);
+        return new DeliveryReceipt() {
+            @Override
+            public void confirm() {
+                receipts.written(sender, queueId, number);
+            }
+
+            @Override
+            public void reportRefusal() {
+                if (cluster.level() >= Cluster.LEVEL_CUSTODY) {
+                    link.sendControl(
+                            sender, FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Refusal(queueId, number)));
+                }
+            }
+        };
     }
 
     public boolean isOwn(long queueId) {

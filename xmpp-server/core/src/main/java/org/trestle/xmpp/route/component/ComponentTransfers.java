@@ -2,11 +2,13 @@ package org.trestle.xmpp.route.component;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.xmpp.route.bus.DeliveryReceipt;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -23,6 +25,9 @@ final class ComponentTransfers {
         private final Runnable onReceipt;
         private final AtomicBoolean isAwaited = new AtomicBoolean();
         private final AtomicInteger confirmed = new AtomicInteger();
+
+        /** The numbers of the unconfirmed stanzas that the connection's node has returned. */
+        private final Set<Integer> refused = ConcurrentHashMap.newKeySet();
 
         // These counts are confined to the queue's event loop.
         private int sent;
@@ -43,7 +48,21 @@ final class ComponentTransfers {
         boolean removeReceipt() {
             boolean hasReceipt = confirmed.get() - removed > 0;
             removed += hasReceipt ? 1 : 0;
+            if (hasReceipt && !refused.isEmpty()) {
+                refused.remove(removed);
+            }
             return hasReceipt;
+        }
+
+        /** @param position that of a stanza among the unconfirmed ones, starting at 1 */
+        boolean isRefused(int position) {
+            return refused.contains(removed + position);
+        }
+
+        private void refuse(int number) {
+            if (number - confirmed.get() > 0) {
+                refused.add(number);
+            }
         }
 
         void reportNextReceipt() {
@@ -55,6 +74,18 @@ final class ComponentTransfers {
             if (isAwaited.compareAndSet(true, false)) {
                 onReceipt.run();
             }
+        }
+    }
+
+    private record LocalReceipt(Transfer transfer, int number) implements DeliveryReceipt {
+        @Override
+        public void confirm() {
+            transfer.confirm(number);
+        }
+
+        @Override
+        public void reportRefusal() {
+            transfer.refuse(number);
         }
     }
 
@@ -105,7 +136,7 @@ final class ComponentTransfers {
         int number = transfer.sent + 1;
         boolean isSent;
         if (delivery.isLocal(to.node())) {
-            Envelope tracked = envelope.withReceipt(() -> transfer.confirm(number));
+            Envelope tracked = envelope.withReceipt(new LocalReceipt(transfer, number));
             isSent = delivery.deliverTo(to.node(), to.connection(), RecipientSelectionMode.ONLY, tracked);
         } else {
             isSent = link.send(to, envelope, transfer.id, number);
@@ -121,6 +152,13 @@ final class ComponentTransfers {
                 transfer.confirm(number);
             }
         });
+    }
+
+    void onRefusal(Frame.Refusal refusal) {
+        Transfer transfer = transfers.get(refusal.queueId());
+        if (transfer != null) {
+            transfer.refuse(refusal.number());
+        }
     }
 
     /** Returns the connections that have a transfer. */

@@ -23,6 +23,7 @@ import org.trestle.xmpp.endpoint.duplicate.Arrival;
 import org.trestle.xmpp.endpoint.order.RecipientDeliverySequencer;
 import org.trestle.xmpp.handover.CallRecorder;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.route.bus.DeliveryReceipt;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
@@ -337,8 +338,12 @@ public final class StanzaDispatcher {
      * recipient's stream stays open.
      */
     private void refuse(Endpoint endpoint, Envelope envelope) {
+        DeliveryReceipt receipt = envelope.receipt();
+        if (receipt != null) {
+            receipt.reportRefusal();
+        }
         skipped(endpoint, envelope);
-        // A component's queue sends the stanza again if this connection ends before its receipt.
+        // An earlier connection of the component may have received the stanza, and a failure may lose the report.
         bounces.bounce(
                 envelope,
                 envelope.isTracked() ? StanzaBouncer.QUEUE_FULL.withUnknownOutcome() : StanzaBouncer.QUEUE_FULL);
