@@ -51,7 +51,7 @@ final class ReusedAccountNameTest {
         groups guest-policy jitsi jitsi-file-keys jitsi-switches jitsi-tokens join-page-images ldap-sources
         of-room.begun of-room.restoring of-room.vcard oidc-provider older-api operators operators.ssh room-services
         socks-proxy space-addresses space-hosts store-database store-limits turn-keys turn-servers turn-settings
-        turn-users upload-bucket upload-policy bridge-call-ids bridge-placements callbridge-drains callbridge-pools
+        turn-users upload-bucket upload-policy bridge-call-ids bridge-health bridge-homes bridge-placements callbridge-drains callbridge-pools
         """;
 
     private final Set<String> declared =

@@ -28,7 +28,7 @@ final class StoredSecretsTest {
             of-room.host of-room.jingle of-room.metadata of-room.names of-room.polls of-room.restoring of-room.speaker-stats
             of-room.vcard of-room.votes older-api operators.ssh pubsub-nodes room-events room-occupants room-services
             settings socks-proxy space-addresses space-hosts store-limits turn-settings upload-policy components.seen
-            bridge-call-ids bridge-placements callbridge-drains callbridge-pools
+            bridge-call-ids bridge-health bridge-homes bridge-placements callbridge-drains callbridge-pools
             """;
 
     @Test

@@ -56,7 +56,7 @@ final class UserGrantsTest {
             of-room.votes oidc-provider older-api operators operators.ssh pubsub-nodes room-events room-occupants
             room-services settings socks-proxy space-addresses space-hosts store-database store-limits turn-keys
             turn-servers turn-settings turn-users upload-bucket upload-policy components.seen
-            bridge-call-ids bridge-placements callbridge-drains callbridge-pools
+            bridge-call-ids bridge-health bridge-homes bridge-placements callbridge-drains callbridge-pools
             """;
 
     private final BackupTerminal terminal = new BackupTerminal();

@@ -55,6 +55,9 @@ public interface Cluster {
     /** The first feature level at which a standby holds the acknowledged stanzas that wait for a recipient. */
     int LEVEL_CUSTODY = 11;
 
+    /** The first feature level at which an address of a pool keeps its instance and its settings between calls. */
+    int LEVEL_ADDRESS_HOMES = LEVEL_CUSTODY;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_CUSTODY;
 

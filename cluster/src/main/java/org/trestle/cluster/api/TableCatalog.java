@@ -62,6 +62,8 @@ public final class TableCatalog {
                     Map.entry("bridge-calls", LIVE_STATE),
                     Map.entry("bridge-placements", LIVE_STATE),
                     Map.entry("bridge-call-ids", LIVE_STATE),
+                    Map.entry("bridge-homes", LIVE_STATE),
+                    Map.entry("bridge-health", LIVE_STATE),
 
                     // Tables of user accounts and their data.
                     Map.entry(".auth", CONFIGURATION),

@@ -92,11 +92,16 @@ enum StateQuotaCategory {
      */
     static StateQuotaCategory of(String table) {
         return switch (table) {
-            case "rooms", "room-occupants", "room-events", "bridge-calls", "bridge-placements", "bridge-call-ids" ->
-                ROOMS;
+            case "rooms",
+                    "room-occupants",
+                    "room-events",
+                    "bridge-calls",
+                    "bridge-placements",
+                    "bridge-call-ids",
+                    "bridge-homes" -> ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
             case "pubsub-nodes" -> BELONGINGS;
-            case ARCHIVE_SENDERS, "connector-leases" -> SESSIONS;
+            case ARCHIVE_SENDERS, "connector-leases", "bridge-health" -> SESSIONS;
             case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
             default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
         };

@@ -68,7 +68,9 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.pool.CallPlacer;
+import org.trestle.xmpp.pool.HomeAssigner;
 import org.trestle.xmpp.pool.InstanceRequests;
+import org.trestle.xmpp.pool.OutlierDetector;
 import org.trestle.xmpp.pool.PoolAdmission;
 import org.trestle.xmpp.pool.PoolMaintainer;
 import org.trestle.xmpp.pool.PoolRouter;
@@ -132,6 +134,7 @@ final class RoutingAndSessionWiring {
     private final BridgeHandover handover;
     private final Pools pools;
     private final CallPlacer placer;
+    private final HomeAssigner homes;
     private final PoolMaintainer poolMaintainer;
     private final PoolAdmission poolAdmission;
     private final EndpointContext context;
@@ -210,7 +213,9 @@ final class RoutingAndSessionWiring {
         pools = new Pools(cluster, leases, names::isPool, timers);
         handover = new BridgeHandover(pools, endpoints, names::hasHandover, timers, dependencies.registry());
         placer = new CallPlacer(pools, dependencies.registry());
-        PoolRouter poolRouter = new PoolRouter(pools, placer, handover, priorities, endpoints);
+        homes = new HomeAssigner(pools, placer, handover, priorities);
+        OutlierDetector outliers = new OutlierDetector(pools, handover, priorities, dependencies.registry());
+        PoolRouter poolRouter = new PoolRouter(pools, homes, outliers, handover, endpoints);
         features.iqResponses(
                 GuestReadmitter.ID_PREFIX,
                 AccessRule.COMPONENTS.costing(RequestCost.REPLICATED_WRITE),
@@ -252,8 +257,9 @@ final class RoutingAndSessionWiring {
         features.iqResponses(
                 ComponentIqRequester.PREFIX, AccessRule.REGISTERED.costing(RequestCost.MEMORY), requests::onResponse);
         InstanceRequests instanceRequests = new InstanceRequests(pools, endpoints, requests::sendDirectly);
-        poolAdmission = new PoolAdmission(pools, placer, instanceRequests);
-        poolMaintainer = new PoolMaintainer(pools, placer, handover, instanceRequests, dependencies.registry());
+        poolAdmission = new PoolAdmission(pools, placer, homes, outliers, instanceRequests);
+        poolMaintainer =
+                new PoolMaintainer(pools, placer, homes, outliers, handover, instanceRequests, dependencies.registry());
         context = new EndpointContext(
                 cluster::self,
                 router,
@@ -627,6 +633,7 @@ final class RoutingAndSessionWiring {
         }
         handover.close();
         placer.close();
+        homes.close();
         features.close(nodeStopping);
         guests.close();
         guestSessions.close();

@@ -214,7 +214,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
-            order.receive(hasLease ? components.poolRouter().tagged(addressed, sessionId) : addressed, this);
+            CompletionStage<?> recorded = hasLease ? components.poolRouter().onSent(addressed, sessionId) : null;
+            order.receive(hasLease ? components.poolRouter().tagged(addressed, sessionId) : addressed, this, recorded);
         }
     }
 
@@ -290,6 +291,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             return false;
         }
         unwritten.add(stanza, origin);
+        if (hasLease) {
+            components.poolRouter().onDelivered(stanza, sessionId);
+        }
         return true;
     }
 

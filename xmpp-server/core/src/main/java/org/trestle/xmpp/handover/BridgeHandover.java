@@ -21,6 +21,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -52,6 +53,8 @@ public final class BridgeHandover implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BridgeHandover.class);
     private static final int MAX_JOINS_IN_FLIGHT = 500;
+
+    private static final String TERMINATION_ID_PREFIX = "handover-terminate-";
 
     private static final String NOT_HANDED_OVER =
             "the call was ended, because the instance of the bridge that had it has stopped";
@@ -104,6 +107,7 @@ public final class BridgeHandover implements AutoCloseable {
     private final CallRecordStore records;
     private final CallRecorder recorder;
     private final CallRecordCleaner cleaner;
+    private final ProtectedRoomGuard protectedRooms;
     private final JoinFetcher fetcher;
     private final List<ListenerRegistration> subscriptions;
     /** The takeover by the latest holder of each domain's lease. */
@@ -133,6 +137,8 @@ public final class BridgeHandover implements AutoCloseable {
                 registry);
         records = new CallRecordStore(cluster, instances, timers, registry);
         recorder = new CallRecorder(records, instances, timers);
+        protectedRooms = new ProtectedRoomGuard(
+                records, instances, recorder, (connection, stanza) -> routing().write(connection, stanza));
         cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
         joins = new CallJoinStore(instances, guests);
         fetcher = new JoinFetcher(cluster, endpoints, joins, timers, this::mayRepeat);
@@ -263,6 +269,33 @@ public final class BridgeHandover implements AutoCloseable {
         return recorder;
     }
 
+    public ProtectedRoomGuard protectedRooms() {
+        return protectedRooms;
+    }
+
+    /** Returns whether the bridge has accepted nobody into a call, and nobody but this user waits for that. */
+    public boolean isVacantFor(Jid call, Jid user) {
+        CallRecord record = records.find(call);
+        return record == null
+                || (!record.hasBegun()
+                        && record.seats().stream()
+                                .allMatch(each -> each.state == Seat.State.LEFT || each.user.equals(user))
+                        && record.directSessions.values().stream()
+                                .allMatch(each -> each.peer().bare().equals(user.bare())));
+    }
+
+    /** Returns whether the bridge has accepted somebody who is still in a call. */
+    public boolean hasBegun(Jid call) {
+        CallRecord record = records.find(call);
+        return record != null && record.hasBegun();
+    }
+
+    /** Returns whether an address is known as a room with an owner. */
+    public boolean isRoom(Jid call) {
+        CallRecord record = records.findWithoutSeats(call);
+        return record != null && record.settings().owner() != null;
+    }
+
     public CallJoinStore joins() {
         return joins;
     }
@@ -336,6 +369,22 @@ public final class BridgeHandover implements AutoCloseable {
     /** Returns whether a pool's call that has lost its owner may still continue on another instance. */
     public boolean awaitsSuccessor(CallPlacement placement) {
         return hold(placement.call(), BridgeInstances.idOf(placement.term()));
+    }
+
+    /** Ends the calls without a join that a lost instance has had at an address. */
+    public CompletionStage<?> endDirectSessions(Jid call) {
+        Predicate<DirectSession> isLost = each -> instances.ownLease(call.domain(), each.instance()) == null;
+        Stream.ofNullable(records.find(call))
+                .flatMap(record -> record.directSessions.values().stream())
+                .filter(isLost.and(DirectSession::isJingle))
+                .forEach(
+                        each -> routing().route(each.termination(TERMINATION_ID_PREFIX + each.sid(), NOT_HANDED_OVER)));
+        return records.update(call, record -> record.directSessions.values().removeIf(isLost));
+    }
+
+    /** Returns whether a stanza answers a request that the server has sent in a lost instance's name. */
+    public static boolean answersTermination(Stanza stanza) {
+        return stanza instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(TERMINATION_ID_PREFIX);
     }
 
     /** Removes the participants of a pool's call that no instance continues. Local sessions are told by their own nodes. */

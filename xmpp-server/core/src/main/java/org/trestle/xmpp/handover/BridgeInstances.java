@@ -145,6 +145,14 @@ public final class BridgeInstances {
         return lease.isHeldBy(session) ? lease.holder() : null;
     }
 
+    /** Returns the name of an instance's connector, or an empty string if it has lost its lease. A decision does not depend on this read. */
+    String nameOf(String domain, String instance) {
+        return ReadSet.untracked(() -> {
+            Lease.Holder holder = ownLease(domain, instance);
+            return holder == null ? "" : holder.instance().name();
+        });
+    }
+
     /** Returns whether an instance's connector withholds all stanzas until its program has proved that it works. */
     boolean isStarting(String domain, String instance) {
         Lease.Holder holder = ownLease(domain, instance);

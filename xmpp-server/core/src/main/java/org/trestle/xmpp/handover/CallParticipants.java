@@ -15,9 +15,10 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * until the bridge has received its departure or has removed it. Counting scans the whole session directory.
  *
  * @param byCall the calls that have participants
- * @param recorded those of them in which the bridge has received a participant's join, according to their records
+ * @param recorded those of them in which the bridge has received a participant's join, according to their records, or that are direct
+ * @param direct those of them that have a {@link DirectSession}, and therefore cannot move
  */
-public record CallParticipants(Map<Jid, Set<Jid>> byCall, Set<Jid> recorded) {
+public record CallParticipants(Map<Jid, Set<Jid>> byCall, Set<Jid> recorded, Set<Jid> direct) {
     /** @param domain the address of a bridge, or an empty string for all */
     public static CallParticipants of(Cluster cluster, String domain) {
         Map<Jid, Set<Jid>> byCall = new HashMap<>();
@@ -32,6 +33,7 @@ public record CallParticipants(Map<Jid, Set<Jid>> byCall, Set<Jid> recorded) {
             }
         }
         Set<Jid> recorded = new HashSet<>();
+        Set<Jid> direct = new HashSet<>();
         for (CallRecord record : CallRecordStore.read(cluster.tables(), domain)) {
             Set<Jid> users = byCall.computeIfAbsent(record.call, first -> new HashSet<>());
             for (Seat seat : record.seats()) {
@@ -42,9 +44,16 @@ public record CallParticipants(Map<Jid, Set<Jid>> byCall, Set<Jid> recorded) {
                     recorded.add(record.call);
                 }
             }
+            for (DirectSession session : record.directSessions.values()) {
+                if (!session.hasPeerGone(cluster)) {
+                    users.add(session.peer());
+                    recorded.add(record.call);
+                    direct.add(record.call);
+                }
+            }
         }
         byCall.values().removeIf(Set::isEmpty);
-        return new CallParticipants(byCall, recorded);
+        return new CallParticipants(byCall, recorded, direct);
     }
 
     public int count(Jid call) {

@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.Pools;
 
 /**
  * What the cluster has seen of one call: its participants, their order and roles, and its settings. It is a mutable copy of the call's
@@ -28,6 +31,8 @@ final class CallRecord {
 
     private static final int MAX_PENDING_CHARS = 4 * CallSettings.MAX_CHARS;
     private static final int MAX_PASSWORD_CHARS = 256;
+    private static final int MAX_VISIT_ANSWERS = 4096;
+    private static final int MAX_STEP_CHARS = 64;
 
     final Jid call;
     private final Instant now;
@@ -46,9 +51,95 @@ final class CallRecord {
 
     final Set<String> refused = new TreeSet<>();
 
+    /** The calls without a join, by their keys. Each has its own row. */
+    final Map<String, DirectSession> directSessions = new LinkedHashMap<>();
+
+    /** The instance on which an {@link EmptyRoomRestoration} runs, and whether it has accepted each step that it has answered. */
+    private String visited = BridgeInstances.NONE;
+
+    final Map<String, Boolean> visitAnswers = new LinkedHashMap<>();
+
+    /** Whether the address has a home, so that the settings outlast the call. */
+    private boolean hasHome;
+
+    private UnaryOperator<String> nameOfInstance = id -> "";
+
     CallRecord(Jid call, Instant now) {
         this.call = call;
         this.now = now;
+    }
+
+    /** Prepares the record of a pool with homes for an update. */
+    void attachToHome(UnaryOperator<String> names) {
+        hasHome = true;
+        nameOfInstance = names;
+        if (settings.keeperName.isEmpty()) {
+            settings.keeperName = names.apply(settings.keeper);
+        }
+    }
+
+    /** Returns whether the record must be stored. */
+    boolean isNeeded() {
+        return !seats.isEmpty()
+                || !directSessions.isEmpty()
+                || (hasHome && (settings.mayOutlastCall() || !pending.isEmpty()));
+    }
+
+    void forgetSettings() {
+        settings = new CallSettings();
+        pending.clear();
+    }
+
+    private void setKeeper(String at) {
+        settings.keeper = CallPlacement.withoutRepetition(at);
+        settings.keeperName = nameOfInstance.apply(at);
+        settings.recreatedOn.remove(settings.keeperName);
+    }
+
+    /** Notes that an instance has created the room for a restoration. */
+    void onRecreated(String at) {
+        if (settings.recreatedOn.size() < Pools.MAX_LEASES) {
+            settings.recreatedOn.add(nameOfInstance.apply(at));
+        } else {
+            settings.hasGaps = true;
+        }
+    }
+
+    void beginVisit(String at) {
+        visited = at;
+        visitAnswers.clear();
+    }
+
+    boolean isVisiting(String at) {
+        return visited.equals(at);
+    }
+
+    void onVisitAnswered(String at, String step, boolean isAccepted) {
+        if (isVisiting(at) && visitAnswers.size() < MAX_VISIT_ANSWERS && step.length() <= MAX_STEP_CHARS) {
+            visitAnswers.put(step, isAccepted);
+        }
+    }
+
+    /** Notes that an instance has accepted the settings of the empty room. */
+    void endVisit(String at) {
+        if (isVisiting(at)) {
+            setKeeper(at);
+            beginVisit(BridgeInstances.NONE);
+        }
+    }
+
+    /** Notes a stanza that begins or continues a call without a join. A room's other exchanges, such as invitations, are no calls. */
+    void onDirectSession(DirectSession session) {
+        Seat seat = seats.get(session.peer());
+        if (session.isJingle()
+                ? seat == null || !seat.isPresent()
+                : seats().stream().allMatch(each -> each.order == 0)) {
+            instance = instance.isEmpty() ? session.instance() : instance;
+            directSessions.merge(
+                    session.key(),
+                    session,
+                    (known, fresh) -> known.instance().equals(fresh.instance()) ? fresh.renewed(now) : fresh);
+        }
     }
 
     Collection<Seat> seats() {
@@ -69,6 +160,11 @@ final class CallRecord {
         return seats().stream().filter(Seat::isPresent).sorted(REPLAY_ORDER).toList();
     }
 
+    boolean hasBegun() {
+        return seats().stream().anyMatch(Seat::isPresent)
+                || directSessions.values().stream().anyMatch(DirectSession::isEstablished);
+    }
+
     CallSettings settings() {
         return settings;
     }
@@ -82,7 +178,9 @@ final class CallRecord {
         instance = successor;
         accepted.clear();
         refused.clear();
-        if (seats().stream().noneMatch(Seat::isPresent)) {
+        if (seats().stream().anyMatch(Seat::isPresent)) {
+            setKeeper(successor);
+        } else if (!hasHome) {
             settings = new CallSettings();
         }
     }
@@ -90,7 +188,9 @@ final class CallRecord {
     /** Begins a new call at this address, which has none of the earlier participants. */
     void restart(String owner) {
         seats.keySet().forEach(this::onDeparture);
-        pending.clear();
+        if (!hasHome) {
+            pending.clear();
+        }
         open(owner);
     }
 
@@ -172,7 +272,7 @@ final class CallRecord {
         }
         Seat seat = seatOrNew(user, occupant, at);
         if (!seat.isPresent()) {
-            admit(seat, status);
+            admit(seat, status, at);
             seat.isLocal = isLocal;
         } else if (seat.isAwaitedBy(at)) {
             takeBack(seat, status, at);
@@ -192,11 +292,24 @@ final class CallRecord {
         seat.grantedAffiliation = status.affiliation();
     }
 
-    private void admit(Seat seat, Muc.Status status) {
+    private void admit(Seat seat, Muc.Status status, String at) {
         boolean isFirst = seats().stream().noneMatch(Seat::isPresent);
-        if (isFirst || status.isNewRoom()) {
+        if (status.isNewRoom() || (isFirst && !(hasHome && settings.applyTo(seat, status)))) {
             settings = new CallSettings();
             settings.isCreationSeen = status.isNewRoom();
+            settings.joinPassword = seat.password;
+        } else if (isFirst) {
+            settings.outlastsCalls |= settings.isCreationSeen;
+        }
+        if (isFirst || status.isNewRoom()) {
+            setKeeper(at);
+        }
+        if (!settings.joinPassword.equals(seat.password)) {
+            settings.joinPassword = "";
+        }
+        if (!status.role().isEmpty()) {
+            // A handover repeats an occupant's join, and the bridge then offers it new sessions.
+            directSessions.values().removeIf(each -> each.peer().bare().equals(seat.user.bare()));
         }
         settings.isUnlocked |= !status.isNewRoom();
         settings.onAffiliation(seat.user, status.affiliation());
@@ -217,6 +330,9 @@ final class CallRecord {
             seat.role = status.role();
         }
         seat.hasCreatedRoom = status.isNewRoom();
+        if (seat.hasCreatedRoom) {
+            onRecreated(at);
+        }
         seat.refusedBy = BridgeInstances.NONE;
         seat.setOutcome(isPromoted ? HandoverOutcome.PROMOTED : HandoverOutcome.TAKEN_BACK, at);
     }
@@ -264,8 +380,11 @@ final class CallRecord {
     boolean onRequest(Jid sender, String id, Element query) {
         String key = keyOf(sender, id);
         String text = query.toString();
-        if (text.equals(pending.get(key)) || seats.isEmpty()) {
+        if (text.equals(pending.get(key)) || (seats.isEmpty() && !hasHome)) {
             return true;
+        }
+        if (seats.isEmpty()) {
+            expireRequests(now.minus(CallRecordCleaner.READ_TIME)); // The cleaner does not read an idle room.
         }
         boolean isPrivileged = isPrivileged(sender);
         int added = key.length() + text.length();
@@ -291,18 +410,27 @@ final class CallRecord {
         return pending.containsKey(keyOf(sender, id));
     }
 
-    void onResponse(Jid requester, String id, boolean isAccepted) {
-        String query = pending.remove(keyOf(requester, id));
-        if (query != null && isAccepted) {
-            settings.accept(
-                    requester,
-                    Element.parse(query),
-                    nickname -> participants().stream()
-                            .filter(each -> nickname.equals(each.address.resource()))
-                            .map(each -> each.user)
-                            .findFirst()
-                            .orElse(null));
+    void onResponse(Jid requester, String id, boolean isAccepted, String at) {
+        String text = pending.remove(keyOf(requester, id));
+        if (text == null || !isAccepted) {
+            return;
         }
+        Element query = Element.parse(text);
+        if (query.child("destroy", Muc.OWNER) != null) {
+            settings = new CallSettings();
+            return;
+        }
+        if (!settings.isProtected() && participants().isEmpty()) {
+            setKeeper(at);
+        }
+        settings.accept(
+                requester,
+                query,
+                nickname -> participants().stream()
+                        .filter(each -> nickname.equals(each.address.resource()))
+                        .map(each -> each.user)
+                        .findFirst()
+                        .orElse(null));
     }
 
     /** Forgets the unanswered requests unless one was sent after this time. */
@@ -316,7 +444,7 @@ final class CallRecord {
         return sender + "\n" + id;
     }
 
-    /** Writes everything except the seats, which have rows of their own. */
+    /** Writes everything except the seats and the direct sessions, which have rows of their own. */
     void write(DataOutputStream out) throws IOException {
         out.writeUTF(instance);
         settings.write(out);
@@ -332,6 +460,15 @@ final class CallRecord {
                 out.writeUTF(id);
             }
         }
+        if (hasHome) {
+            settings.writeLocation(out);
+            out.writeUTF(visited);
+            out.writeInt(visitAnswers.size());
+            for (Map.Entry<String, Boolean> each : visitAnswers.entrySet()) {
+                out.writeUTF(each.getKey());
+                out.writeBoolean(each.getValue());
+            }
+        }
     }
 
     static CallRecord read(DataInputStream in, Jid call, Instant now) throws IOException {
@@ -345,6 +482,14 @@ final class CallRecord {
         for (Set<String> ids : List.of(record.accepted, record.refused)) {
             for (int left = in.readInt(); left > 0; left--) {
                 ids.add(in.readUTF());
+            }
+        }
+        record.settings.keeper = CallPlacement.withoutRepetition(record.instance);
+        if (in.available() > 0) {
+            record.settings.readLocation(in);
+            record.visited = in.readUTF();
+            for (int left = in.readInt(); left > 0; left--) {
+                record.visitAnswers.put(in.readUTF(), in.readBoolean());
             }
         }
         return record;

@@ -14,10 +14,11 @@ import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.placement.AddressHome.Protection;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
- * Deletes the seats that no instance needs any more. The node with a bridge's connection does this, or every node if there is none.
+ * Deletes the seats, direct sessions and settings that no instance needs any more. The node with a bridge's connection does this, or every node if there is none.
  *
  * @param isHeld whether the presence from an instance of a call is still valid
  */
@@ -31,7 +32,7 @@ record CallRecordCleaner(
     static final Duration INTERVAL = Duration.ofSeconds(30);
 
     /** An instance that is still working this long after a stanza was sent to it has read that stanza. */
-    private static final Duration READ_TIME = Duration.ofMinutes(2);
+    static final Duration READ_TIME = Duration.ofMinutes(2);
 
     /** How long a departure is kept for an instance that is not waiting as a standby. */
     private static final Duration RETENTION = Duration.ofDays(30);
@@ -49,10 +50,29 @@ record CallRecordCleaner(
                 records.update(call.call, current -> clean(current, retention));
             }
         }
+        records.idleRooms().stream()
+                .filter(this::hasNoHome)
+                .forEach(room -> records.update(room, current -> {
+                    if (hasNoHome(room) && current.settings().protection() != Protection.PERSISTENT) {
+                        current.forgetSettings();
+                    }
+                }));
+    }
+
+    private boolean hasNoHome(Jid room) {
+        return instances.pools().homes().find(room) == null
+                && instances.pools().placements().find(room) == null;
     }
 
     private void clean(CallRecord call, Duration retention) {
         String domain = call.call.domain();
+        call.directSessions
+                .values()
+                .removeIf(each -> each.hasPeerGone(cluster)
+                        || each.hasExpired(timers.confirmedNow())
+                        || !instances.pools().isPool(domain)
+                        || (instances.ownLease(domain, each.instance()) == null
+                                && instances.pools().placements().find(call.call) == null));
         if (!instances.isEnabled(domain)) {
             call.seats().clear();
             return;

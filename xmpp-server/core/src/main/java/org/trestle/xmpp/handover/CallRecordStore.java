@@ -20,6 +20,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
@@ -28,7 +29,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.Lease;
 
 /**
- * The table of {@link CallRecord}s. A call has one row, and one more for each {@link Seat}. A node applies its updates of a call in
+ * The table of {@link CallRecord}s. A call has one row, and one more for each {@link Seat} and {@link DirectSession}. A node applies its updates of a call in
  * their order, and combines those that arrive during a commit. Thread-safe.
  */
 public final class CallRecordStore {
@@ -72,9 +73,33 @@ public final class CallRecordStore {
         return Jid.of(parts[1] + '@' + parts[0]);
     }
 
-    /** Returns the records of a bridge's calls, or of all calls if the domain is empty. */
+    /** Returns the records of a bridge's calls, or of all calls if the domain is empty. It omits the idle rooms, which can be many. */
     static List<CallRecord> read(Tables tables, String domain) {
-        return decode(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' '), Instant.EPOCH);
+        return decode(select(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' '), false), Instant.EPOCH);
+    }
+
+    /** Returns the addresses of which only the settings are left. */
+    List<Jid> idleRooms() {
+        return select(cluster.tables().rows(TABLE), true).stream()
+                .map(CallRecordStore::callOf)
+                .toList();
+    }
+
+    /** Returns the rows of the calls that have only their own row, or those of all other calls. */
+    private static List<Row> select(List<Row> rows, boolean isIdle) {
+        List<Row> selected = new ArrayList<>();
+        int end;
+        for (int start = 0; start < rows.size(); start = end) {
+            end = start + 1;
+            while (end < rows.size()
+                    && rows.get(end).key().startsWith(rows.get(start).key())) {
+                end++;
+            }
+            if ((end == start + 1) == isIdle) {
+                selected.addAll(rows.subList(start, end));
+            }
+        }
+        return selected;
     }
 
     /** A call's own row precedes those of its seats, because its key is their prefix. */
@@ -82,7 +107,10 @@ public final class CallRecordStore {
         List<CallRecord> calls = new ArrayList<>();
         String prefix = null;
         for (Row row : rows) {
-            if (prefix != null && row.key().startsWith(prefix)) {
+            if (prefix != null && row.key().startsWith(prefix + DirectSession.KEY_PREFIX)) {
+                DirectSession session = FORMAT.read(row.value(), DirectSession::read);
+                calls.get(calls.size() - 1).directSessions.put(session.key(), session);
+            } else if (prefix != null && row.key().startsWith(prefix)) {
                 calls.get(calls.size() - 1).add(FORMAT.read(row.value(), Seat::read));
             } else {
                 prefix = row.key();
@@ -113,6 +141,18 @@ public final class CallRecordStore {
     Seat findSeat(Jid call, Jid user) {
         Row row = cluster.tables().get(TABLE, keyOf(call) + user);
         return row == null ? null : FORMAT.read(row.value(), Seat::read);
+    }
+
+    /** Returns the sessions of all resources of a peer. */
+    List<DirectSession> findDirectSessions(Jid call, Jid peer) {
+        return cluster.tables().rows(TABLE, keyOf(call) + DirectSession.keyOf(peer, "")).stream()
+                .map(row -> FORMAT.read(row.value(), DirectSession::read))
+                .toList();
+    }
+
+    int bytesWithoutSeats(Jid call) {
+        Row row = cluster.tables().get(TABLE, keyOf(call));
+        return row == null ? 0 : row.key().length() + row.value().length;
     }
 
     int size() {
@@ -207,6 +247,9 @@ public final class CallRecordStore {
                 rows.isEmpty() ? new CallRecord(call, now) : decode(rows, now).get(0);
         Map<String, byte[]> before = new HashMap<>();
         rows.forEach(row -> before.put(row.key(), row.value()));
+        if (ReadSet.untracked(() -> instances.pools().hasHomes(call.domain()))) {
+            record.attachToHome(instance -> instances.nameOf(call.domain(), instance));
+        }
         updates.forEach(each -> each.accept(record));
 
         Change.Builder change = Change.of();
@@ -222,7 +265,13 @@ public final class CallRecordStore {
                 change.put(TABLE, prefix + seat.user, FORMAT.write(seat::write));
             }
         }
-        if (!record.seats().isEmpty()) {
+        record.directSessions.forEach((key, session) -> {
+            byte[] value = FORMAT.write(session::write);
+            if (!Arrays.equals(before.remove(prefix + key), value)) {
+                change.put(TABLE, prefix + key, value);
+            }
+        });
+        if (record.isNeeded()) {
             byte[] value = FORMAT.write(record::write);
             if (!Arrays.equals(before.remove(prefix), value)) {
                 change.put(TABLE, prefix, value);

@@ -38,11 +38,13 @@ public final class CallRecorder {
     private final CallRecordStore records;
     private final BridgeInstances instances;
     private final KeyedRateLimiter additions;
+    private final DirectSessionRecorder directSessions;
 
     CallRecorder(CallRecordStore records, BridgeInstances instances, Timers timers) {
         this.records = records;
         this.instances = instances;
         this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
+        this.directSessions = new DirectSessionRecorder(records, instances, timers);
     }
 
     /** Notes a stanza that an endpoint has accepted for its peer. */
@@ -53,6 +55,7 @@ public final class CallRecorder {
             return;
         }
         Jid call = to.bare();
+        directSessions.onStanza(stanza, to, user, recipient.sessionId());
         if (stanza instanceof Iq iq) {
             // The sender's node has recorded the request already, unless it did not know the call.
             if (changesSettings(iq) && (records.isUpdating(call) || records.findWithoutSeats(call) != null)) {
@@ -78,6 +81,20 @@ public final class CallRecorder {
         }
     }
 
+    /** Notes a stanza that the server has refused. The directed presence of a join would otherwise count as a participant. */
+    void onRefused(Stanza stanza) {
+        Jid to = stanza.to();
+        Jid user = stanza.from();
+        if (to != null && user != null && AddressUse.of(stanza) == AddressUse.JOIN && admitsSeat(user)) {
+            records.update(to.bare(), record -> {
+                if (record.seat(user) == null) {
+                    record.add(new Seat(user, to, instances.pools().timers().now()));
+                    record.onDeparture(user);
+                }
+            });
+        }
+    }
+
     /**
      * Records a request that may change a call's settings. The sender's node waits for the result before it sends the request, so that the
      * loss of the bridge's node cannot hide the change. The result is the error for a request that could not be recorded: the bridge may
@@ -89,7 +106,8 @@ public final class CallRecorder {
             return null;
         }
         CallRecord known = records.find(call);
-        if (known == null && !records.isUpdating(call)) {
+        // The owner of a persistent room can change it from outside.
+        if (known == null && !records.isUpdating(call) && !instances.pools().hasHomes(call.domain())) {
             return null;
         }
         boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
@@ -129,8 +147,12 @@ public final class CallRecorder {
             return true;
         }
         CompletableFuture<?> committed = null;
-        boolean isRouted = true;
-        if (stanza instanceof Presence presence) {
+        OwnerVisit visit = visitOf(from.bare(), user);
+        boolean isRouted = visit == null;
+        if (visit != null) {
+            String at = BridgeInstances.idOf(sender.sessionId());
+            committed = records.update(from.bare(), record -> EmptyRoomRestoration.onAnswer(record, visit, stanza, at));
+        } else if (stanza instanceof Presence presence) {
             String at = instances.idAt(from, sender.sessionId());
             isRouted = !confirmsEarlierDeparture(presence, from, user, at);
             committed = isRouted ? onPresence(presence, from, user, at) : null;
@@ -138,10 +160,22 @@ public final class CallRecorder {
             isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
             committed = onResponse(iq.id(), !iq.isError(), from, user, sender.sessionId());
         }
+        deferAck(sender, committed);
+        if (isRouted) {
+            deferAck(sender, directSessions.onStanza(stanza, from, user, sender.sessionId()));
+        }
+        return isRouted;
+    }
+
+    private static void deferAck(Endpoint sender, @Nullable CompletableFuture<?> committed) {
         if (committed != null && !committed.isDone()) {
             sender.deferOnlyAckUntil(committed);
         }
-        return isRouted;
+    }
+
+    private @Nullable OwnerVisit visitOf(Jid call, Jid user) {
+        CallRecord record = OwnerVisit.NAME.equals(user.resource()) ? records.findWithoutSeats(call) : null;
+        return record != null && record.settings().isOwner(user) ? OwnerVisit.of(record) : null;
     }
 
     /** The participant must not see this presence, because it would take it for the end of its current call. */
@@ -207,7 +241,7 @@ public final class CallRecorder {
         boolean isUpdating = records.isUpdating(call);
         CallRecord known = isUpdating ? null : records.findWithoutSeats(call);
         return isUpdating || (known != null && known.isPending(user, id))
-                ? records.update(call, record -> record.onResponse(user, id, isAccepted))
+                ? records.update(call, record -> record.onResponse(user, id, isAccepted, BridgeInstances.idOf(session)))
                 : null;
     }
 

@@ -30,7 +30,7 @@ import org.trestle.protocol.xml.Element;
  *   <li>The join of the first moderator, or of the oldest participant if there is none. The next step waits for the answer.
  *   <li>The requests that restore the settings. The next step waits for their results.
  *   <li>The other joins. The call is then open for the users' stanzas.
- *   <li>The requests that restore the roles.
+ *   <li>The requests that restore the roles. If no owner or admin is left to send them, an {@link OwnerVisit} does.
  * </ol>
  *
  * <p>A call that cannot be rebuilt in this way is ended. The progress is in the {@link CallRecord}, so the node of the next connection
@@ -58,6 +58,9 @@ final class CallReplay {
 
     private final Set<Jid> sentJoins = new HashSet<>();
     private final Map<Jid, Long> roleRequestNanos = new HashMap<>();
+    /** In whose name the role of each participant was last requested. */
+    private final Map<Jid, Jid> roleRequesters = new HashMap<>();
+
     private final Set<String> requiredRequests = new HashSet<>();
     private boolean hasSentDepartures;
     /** The participant after whose confirmation the settings were requested. */
@@ -99,7 +102,7 @@ final class CallReplay {
             return true;
         }
         step = CompletableFuture.allOf(
-                restoreRoles(participants),
+                restoreRoles(record, participants),
                 dismissWaitingUsers(record),
                 sendJoins(record, unsent(participants), Integer.MAX_VALUE));
         return record.seats().stream()
@@ -291,12 +294,23 @@ final class CallReplay {
                 : update(current -> gone.forEach(seat -> current.onDeparture(seat.user)));
     }
 
-    /** Asks once for each role that differs. A participant keeps a lower role if the successor does not raise it in time. */
-    private CompletableFuture<Void> restoreRoles(List<Seat> participants) {
+    /**
+     * Asks for each role that differs, and asks again if the sender has left or a better one has arrived. A participant keeps a lower
+     * role if the successor does not raise it in time.
+     */
+    private CompletableFuture<Void> restoreRoles(CallRecord record, List<Seat> participants) {
         List<Seat> present = participants.stream()
                 .filter(seat -> seat.isPresentAt(successor))
                 .toList();
         Seat moderator = firstOf(present, seat -> seat.grantedRole.equals("moderator"));
+        // Only owners and admins may appoint moderators (XEP-0045 9.6).
+        OwnerVisit visit =
+                moderator == null || Muc.rank(moderator.grantedAffiliation) == 0 ? OwnerVisit.of(record) : null;
+        if (visit != null && moderator != null && !record.settings().isPrivileged(visit.visitor())) {
+            visit = null; // The program has no affiliations.
+        }
+        Jid sender = visit != null ? visit.visitor() : moderator == null ? null : moderator.user;
+        List<Element> queries = new ArrayList<>();
         List<Jid> lowered = new ArrayList<>();
         // The sender's own role comes last, because the sender may lose it.
         for (Seat seat : present.stream()
@@ -306,12 +320,14 @@ final class CallReplay {
             Long requested =
                     roleRequestNanos.putIfAbsent(seat.user, services.timers().nanos());
             String nickname = seat.address.resource();
-            if (requested == null && moderator != null && nickname != null) {
-                String role = seat.role.isEmpty() ? "participant" : seat.role;
-                sendRequest(moderator.user, Muc.adminQuery("nick", nickname, "role", role));
+            if (sender != null && nickname != null && !sender.equals(roleRequesters.put(seat.user, sender))) {
+                queries.add(Muc.adminQuery("nick", nickname, "role", seat.role.isEmpty() ? "participant" : seat.role));
             } else if (requested != null && hasPassed(requested, CORRECTION_TIMEOUT)) {
                 lowered.add(seat.user);
             }
+        }
+        if (sender != null && !queries.isEmpty()) {
+            sendRequests(sender, visit, queries);
         }
         return lowered.isEmpty()
                 ? CompletableFuture.completedFuture(null)
@@ -350,6 +366,16 @@ final class CallReplay {
 
     private void sendDeparture(Seat seat) {
         send(Presence.of(Presence.Type.UNAVAILABLE, seat.user, seat.address));
+    }
+
+    private void sendRequests(Jid sender, @Nullable OwnerVisit visit, List<Element> queries) {
+        if (visit != null) {
+            send(visit.join());
+        }
+        queries.forEach(query -> sendRequest(sender, query));
+        if (visit != null) {
+            send(visit.departure());
+        }
     }
 
     private String sendRequest(Jid from, Element query) {

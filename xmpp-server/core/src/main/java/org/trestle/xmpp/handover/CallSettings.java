@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.placement.AddressHome.Protection;
 
 /**
  * The configuration and the affiliations that a bridge has accepted for one call (XEP-0045 9 and 10), and the requests that give them to
@@ -26,6 +28,7 @@ final class CallSettings {
     static final int MAX_CHARS = 16 * 1024;
 
     private static final String SECRET = "muc#roomconfig_roomsecret";
+    private static final String PERSISTENT = "muc#roomconfig_persistentroom";
     private static final String HAS_SECRET = "muc#roomconfig_passwordprotectedroom";
     /** These fields would undo later changes of affiliations. */
     private static final Set<String> LIST_FIELDS = Set.of("muc#roomconfig_roomowners", "muc#roomconfig_roomadmins");
@@ -40,6 +43,17 @@ final class CallSettings {
     /** Whether the room has left the locked state in which it may have been created. */
     boolean isUnlocked;
 
+    /** The instance that is known to have these settings, without the suffix of a term, and the name of its connector. */
+    String keeper = BridgeInstances.NONE;
+
+    String keeperName = "";
+    /** The connectors on which a restoration has created the room and has not finished. The room's existence there proves nothing. */
+    final Set<String> recreatedOn = new TreeSet<>();
+    /** The password that every admitted join has had, or an empty string. */
+    String joinPassword = "";
+    /** Whether the room is known to exist while it is empty, although the fields may not say so. */
+    boolean outlastsCalls;
+
     /** The sender of the latest accepted request, or an empty string. */
     private String editor = "";
 
@@ -51,6 +65,64 @@ final class CallSettings {
 
     boolean isEmpty() {
         return !isCreationSeen && fields.isEmpty() && affiliations.isEmpty();
+    }
+
+    /** Returns whether the room may exist after its last participant has left. Without the field, the program's default decides. */
+    boolean mayOutlastCall() {
+        return owner() != null && !Set.of("0", "false").contains(value(PERSISTENT));
+    }
+
+    private boolean isPersistent() {
+        return outlastsCalls || Set.of("1", "true").contains(value(PERSISTENT));
+    }
+
+    /** Returns whether the empty room may differ from a new one. Any field counts, because programs have their own kinds of lock. */
+    boolean isProtected() {
+        return mayOutlastCall()
+                && (isPersistent()
+                        || hasGaps
+                        || !isCreationSeen
+                        || !fields.isEmpty()
+                        || !requested.isEmpty()
+                        || !joinPassword.isEmpty()
+                        || affiliations.containsValue("outcast"));
+    }
+
+    Protection protection() {
+        return !isProtected() ? Protection.NONE : isPersistent() ? Protection.PERSISTENT : Protection.CONFIGURED;
+    }
+
+    boolean isMissingAt(String instance) {
+        return !keeper.equals(instance) && isProtected();
+    }
+
+    /** Returns whether the first participant of a call has entered the room with these settings. Some programs never report a new room. */
+    boolean applyTo(Seat first, Muc.Status status) {
+        return isCreationSeen
+                || isPersistent()
+                || (isProtected()
+                        && (password().isEmpty() || password().equals(first.password))
+                        && !"outcast".equals(affiliations.get(first.user.bare().toString()))
+                        && (!status.affiliation().equals("owner") || isOwner(first.user)));
+    }
+
+    /** Returns the bare JID of an owner or, failing that, of the latest user whose request the room has accepted. */
+    @Nullable
+    Jid owner() {
+        return affiliations.entrySet().stream()
+                .filter(each -> each.getValue().equals("owner"))
+                .map(each -> Jid.of(each.getKey()))
+                .findFirst()
+                .orElse(editor.isEmpty() ? null : Jid.of(editor).bare());
+    }
+
+    boolean isOwner(Jid user) {
+        return "owner".equals(affiliations.get(user.bare().toString()))
+                || user.bare().equals(owner());
+    }
+
+    String passwordForVisit() {
+        return fields.containsKey(SECRET) ? password() : joinPassword;
     }
 
     /** Applies a request that the bridge has accepted. */
@@ -100,6 +172,8 @@ final class CallSettings {
                 + affiliations.keySet().stream().mapToInt(String::length).sum();
         if (hasGaps || chars > MAX_CHARS) {
             hasGaps = true;
+            outlastsCalls = isPersistent();
+            editor = Objects.toString(owner(), "");
             fields.clear();
             affiliations.clear();
             requested.clear();
@@ -217,6 +291,28 @@ final class CallSettings {
             out.writeUTF(each.getKey());
             out.writeUTF(each.getValue());
             out.writeBoolean(requested.contains(each.getKey()));
+        }
+    }
+
+    /** Writes the fields that only a pool with homes needs. */
+    void writeLocation(DataOutputStream out) throws IOException {
+        out.writeUTF(keeper);
+        out.writeUTF(keeperName);
+        out.writeUTF(joinPassword);
+        out.writeBoolean(outlastsCalls);
+        out.writeInt(recreatedOn.size());
+        for (String name : recreatedOn) {
+            out.writeUTF(name);
+        }
+    }
+
+    void readLocation(DataInputStream in) throws IOException {
+        keeper = in.readUTF();
+        keeperName = in.readUTF();
+        joinPassword = in.readUTF();
+        outlastsCalls = in.readBoolean();
+        for (int left = in.readInt(); left > 0; left--) {
+            recreatedOn.add(in.readUTF());
         }
     }
 

@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /** The parts of XEP-0045 that a handover reads and writes. */
@@ -75,6 +77,16 @@ public final class Muc {
         return to != null
                 && to.local() != null
                 && (to.resource() != null || presence.content().hasChild("x", NAMESPACE));
+    }
+
+    /** Returns whether a join asks for an answer. Without the MUC element, it may be a peer's directed presence. */
+    public static boolean expectsAnswer(Stanza join) {
+        return join.content().hasChild("x", NAMESPACE);
+    }
+
+    static boolean isDestruction(Stanza stanza) {
+        Element query = stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? iq.child("query", OWNER) : null;
+        return query != null && query.child("destroy", OWNER) != null;
     }
 
     /** Returns the password of a join, or an empty string. */

@@ -20,13 +20,17 @@ public record CallPlacementStore(Tables tables) {
     public static final String TABLE = "bridge-placements";
 
     /** Neither a domain nor a local part can contain a space. */
-    private static String keyOf(Jid call) {
+    static String keyOf(Jid call) {
         return call.domain() + ' ' + call.local();
     }
 
-    private static CallPlacement decode(Row row) {
+    static Jid addressOf(Row row) {
         String[] parts = row.key().split(" ", 2);
-        return CallPlacement.decode(Jid.of(parts[1] + '@' + parts[0]), row.value());
+        return Jid.of(parts[1] + '@' + parts[0]);
+    }
+
+    private static CallPlacement decode(Row row) {
+        return CallPlacement.decode(addressOf(row), row.value());
     }
 
     /** Returns the placement of the call to which an address belongs, or null. */
@@ -55,16 +59,25 @@ public record CallPlacementStore(Tables tables) {
      * @param after null to delete it
      */
     public CompletionStage<?> replace(Jid call, @Nullable CallPlacement before, @Nullable CallPlacement after) {
+        return replace(call, before, after, null);
+    }
+
+    /** @param home if present, it is written in the same commit, and must not have changed either */
+    public CompletionStage<?> replace(
+            Jid call, @Nullable CallPlacement before, @Nullable CallPlacement after, @Nullable AddressHome home) {
         String key = keyOf(call);
         Row row = tables.get(TABLE, key);
         if (!Objects.equals(before, row == null ? null : CallPlacement.decode(call, row.value()))) {
             return CompletableFuture.completedFuture(null);
         }
         long version = row == null ? Change.ABSENT : row.version();
-        return tables.commit((after == null
-                        ? Change.of().delete(TABLE, key, version)
-                        : Change.of().put(TABLE, key, after.encode(), version))
-                .build());
+        Change.Builder change = after == null
+                ? Change.of().delete(TABLE, key, version)
+                : Change.of().put(TABLE, key, after.encode(), version);
+        if (home != null) {
+            change.add(new AddressHomeStore(tables).writeOf(home));
+        }
+        return tables.commit(change.build());
     }
 
     /** Reports each call whose placement has changed, and the new one or null, on the thread that applies the log. */

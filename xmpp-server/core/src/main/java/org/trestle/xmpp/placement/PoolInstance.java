@@ -26,6 +26,11 @@ public record PoolInstance(
     }
 
     public HostSelector.Candidate<PoolInstance> withCalls(long calls) {
-        return new HostSelector.Candidate<>(this, drain, isReady ? 0 : 1, calls);
+        return withCalls(calls, 0);
+    }
+
+    /** @param failures ranks the instance among those that are ready; a lower number is better */
+    public HostSelector.Candidate<PoolInstance> withCalls(long calls, int failures) {
+        return new HostSelector.Candidate<>(this, drain, isReady ? failures : Integer.MAX_VALUE, calls);
     }
 }

@@ -48,6 +48,27 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
         return new CallPlacementStore(cluster.tables());
     }
 
+    /** Returns whether all nodes know homes, and the other rows that came with them. Until then, only a join binds an address. */
+    public boolean hasHomes(String domain) {
+        return isPool(domain) && cluster.level() >= Cluster.LEVEL_ADDRESS_HOMES;
+    }
+
+    public AddressHomeStore homes() {
+        return new AddressHomeStore(cluster.tables());
+    }
+
+    public InstanceHealthStore health() {
+        return new InstanceHealthStore(cluster.tables(), timers);
+    }
+
+    /** Returns the instance with this session, or null. */
+    public @Nullable PoolInstance instanceOf(String session) {
+        return instances(ConnectorSessions.domainOf(session)).stream()
+                .filter(each -> each.session().equals(session))
+                .findFirst()
+                .orElse(null);
+    }
+
     public BridgeDrains drains() {
         return new BridgeDrains(cluster.tables());
     }

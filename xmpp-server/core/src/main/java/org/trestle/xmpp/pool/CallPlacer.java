@@ -1,6 +1,8 @@
 package org.trestle.xmpp.pool;
 
+import com.google.common.hash.Hashing;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import org.trestle.cluster.api.StateBudgets;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
+import org.trestle.xmpp.placement.AddressHome;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacement.State;
 import org.trestle.xmpp.placement.HostSelector;
@@ -123,28 +126,63 @@ public final class CallPlacer implements AutoCloseable {
     /**
      * Chooses one of these instances, or returns null.
      *
+     * @param caller the user who begins the call, or null
      * @param rule one of the methods of {@link HostSelector}
      */
     @Nullable
     Reservation reserve(
             Jid call,
+            @Nullable Jid caller,
             List<PoolInstance> instances,
             Function<List<HostSelector.Candidate<PoolInstance>>, @Nullable PoolInstance> rule) {
+        List<PoolInstance> pool = pools.instances(call.domain());
         synchronized (lock) {
             // Nodes that place different calls at once must not all prefer the same one of two equal instances.
             PoolInstance chosen = rule.apply(instances.stream()
-                    .sorted(PoolRouter.affinityTo(call))
-                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0)))
+                    .sorted(affinityTo(call))
+                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0), penaltyOf(each, caller, pool)))
                     .toList());
             return chosen == null ? null : new Reservation(chosen);
         }
+    }
+
+    Reservation reserve(PoolInstance instance) {
+        synchronized (lock) {
+            return new Reservation(instance);
+        }
+    }
+
+    /** An instance that fails has few calls, so its failures rank before its load. They never exclude it. */
+    private int penaltyOf(PoolInstance instance, @Nullable Jid caller, List<PoolInstance> pool) {
+        if (pools.health().isSuspected(instance.session(), pool)) {
+            return 2;
+        }
+        return caller != null && pools.health().hasFailed(instance.session(), caller) ? 1 : 0;
+    }
+
+    /** Orders instances by rendezvous hashing, which gives all nodes the same order for an address. */
+    static Comparator<PoolInstance> affinityTo(Jid subject) {
+        long high = (long) subject.toString().hashCode() << Integer.SIZE;
+        return Comparator.comparingInt(each -> Hashing.murmur3_32_fixed()
+                .hashLong(high | Integer.toUnsignedLong(each.name().hashCode()))
+                .asInt());
+    }
+
+    boolean hasRoom(Principal payer) {
+        return shares.admits(payer, 1) && admitsRow(payer);
+    }
+
+    /** Returns whether a placement that may not be needed leaves enough for the calls. */
+    boolean hasSpareRoom(Principal payer) {
+        return !shares.isContended(1) && hasRoom(payer);
     }
 
     /**
      * Places a call on the reserved instance unless it has a placement by then, and releases the reservation. The caller reads the
      * table afterwards. The stage fails with {@link StanzaErrorException} if the payer's share is used up.
      */
-    CompletionStage<?> place(Jid call, Reservation reservation, State state, Principal payer) {
+    CompletionStage<?> place(
+            Jid call, Reservation reservation, State state, Principal payer, @Nullable AddressHome home) {
         CompletableFuture<Object> result = new CompletableFuture<>();
         result.whenComplete((done, failure) -> reservation.release());
         CompletableFuture<?> earlier;
@@ -163,7 +201,7 @@ public final class CallPlacer implements AutoCloseable {
         }
         CallPlacement placement = CallPlacement.on(
                 reservation.instance.holder(), call, state, pools.timers().now());
-        pools.placements().replace(call, null, placement).whenComplete((outcome, failure) -> {
+        pools.placements().replace(call, null, placement, home).whenComplete((outcome, failure) -> {
             synchronized (lock) {
                 pending.remove(call);
                 CallPlacement now = pools.placements().find(call);

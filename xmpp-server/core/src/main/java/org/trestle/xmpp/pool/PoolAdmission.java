@@ -1,14 +1,11 @@
 package org.trestle.xmpp.pool;
 
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.budget.Principal;
@@ -16,6 +13,9 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.handover.AddressUse;
+import org.trestle.xmpp.placement.AddressHome;
+import org.trestle.xmpp.placement.AddressHome.Standing;
 import org.trestle.xmpp.placement.CallIdStore;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacement.State;
@@ -29,9 +29,6 @@ import org.trestle.xmpp.placement.Pools;
  */
 public final class PoolAdmission {
     private static final String NAMESPACE = "urn:trestle:calls:0";
-
-    /** How long an instance that has not answered gets no new call. By then, its connector has reported a hang. */
-    private static final Duration SUSPICION_TIME = Duration.ofSeconds(15);
 
     /** An admission is repeated when the call turns out to be on another instance. */
     private static final int MAX_ATTEMPTS = 3;
@@ -48,14 +45,18 @@ public final class PoolAdmission {
 
     private final Pools pools;
     private final CallPlacer placer;
+    private final HomeAssigner homes;
+    private final OutlierDetector outliers;
     private final InstanceRequests requests;
     private final CallIdStore ids;
     private final Map<List<String>, Opening> openings = new HashMap<>();
-    private final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
-    public PoolAdmission(Pools pools, CallPlacer placer, InstanceRequests requests) {
+    public PoolAdmission(
+            Pools pools, CallPlacer placer, HomeAssigner homes, OutlierDetector outliers, InstanceRequests requests) {
         this.pools = pools;
         this.placer = placer;
+        this.homes = homes;
+        this.outliers = outliers;
         this.requests = requests;
         this.ids = new CallIdStore(pools.cluster().tables());
     }
@@ -79,7 +80,7 @@ public final class PoolAdmission {
         if (opening == null) {
             return noInstance(domain);
         }
-        return ask(new Admission(domain, id, request, known), opening.reservation.instance.session(), 1)
+        return begin(new Admission(domain, id, request, known), opening.reservation.instance)
                 .whenComplete((answer, failure) -> close(key, opening));
     }
 
@@ -89,12 +90,10 @@ public final class PoolAdmission {
         synchronized (openings) {
             Opening opening = openings.get(key);
             if (opening == null) {
-                List<PoolInstance> instances = pools.instances(presumed.domain()).stream()
-                        .map(each -> suspects.contains(each.session())
-                                ? new PoolInstance(each.holder(), each.connection(), each.drain(), false)
-                                : each)
-                        .toList();
-                CallPlacer.Reservation reservation = placer.reserve(presumed, instances, HostSelector::forNewCall);
+                List<PoolInstance> instances =
+                        homes.candidatesForAdmission(presumed, pools.homes().find(presumed));
+                CallPlacer.Reservation reservation =
+                        placer.reserve(presumed, null, instances, HostSelector::forNewCall);
                 if (reservation == null) {
                     return null;
                 }
@@ -115,32 +114,58 @@ public final class PoolAdmission {
         }
     }
 
+    /** Asks for a new call. If the instance fails, a second one shows whether the instance or the request is at fault. */
+    private CompletionStage<Iq> begin(Admission admission, PoolInstance first) {
+        CompletionStage<Iq> asked = requests.send(first.session(), Iq.Type.SET, admission.request);
+        return asked.handle((answer, silence) -> silence != null || AddressUse.isFailure(answer))
+                .thenCompose(hasFailed -> {
+                    CallPlacer.Reservation second = hasFailed ? reserveOtherThan(first, admission.domain) : null;
+                    if (second == null) {
+                        return asked.thenCompose(answer -> onBegun(admission, answer, first.session(), null));
+                    }
+                    return requests.send(second.instance.session(), Iq.Type.SET, admission.request)
+                            .thenCompose(answer -> onBegun(admission, answer, second.instance.session(), first))
+                            .whenComplete((answer, failure) -> second.release());
+                });
+    }
+
+    private CallPlacer.@Nullable Reservation reserveOtherThan(PoolInstance failed, String domain) {
+        List<PoolInstance> others = pools.instances(domain).stream()
+                .filter(each -> !each.name().equals(failed.name()))
+                .toList();
+        return placer.reserve(Jid.of(domain), null, others, HostSelector::forNewCall);
+    }
+
+    private CompletionStage<Iq> onBegun(Admission admission, Iq answer, String session, @Nullable PoolInstance failed) {
+        Jid call = callIn(answer, admission.domain);
+        return call == null
+                ? CompletableFuture.completedFuture(answer)
+                : outliers.onAdmitted(call, session, failed)
+                        .thenCompose(noted -> onAnswer(admission, answer, session, 1));
+    }
+
     private CompletionStage<Iq> ask(Admission admission, String session, int attempt) {
         return requests.send(session, Iq.Type.SET, admission.request)
-                .whenComplete((answer, failure) -> {
-                    if (failure != null && suspects.add(session)) {
-                        pools.timers().after(SUSPICION_TIME, () -> suspects.remove(session));
-                    }
-                })
-                .thenCompose(answer -> {
-                    Jid call = callIn(answer, admission.domain);
-                    return call == null
-                            ? CompletableFuture.completedFuture(answer)
-                            : record(admission, call, session).thenCompose(owner -> {
-                                if (owner.equals(session)) {
-                                    return CompletableFuture.completedFuture(answer);
-                                }
-                                // Only the owner knows the call's current passcode and size.
-                                Admission next = new Admission(
-                                        admission.domain,
-                                        admission.id,
-                                        admission.request,
-                                        ids.find(admission.domain, admission.id));
-                                return attempt < MAX_ATTEMPTS
-                                        ? ask(next, owner, attempt + 1)
-                                        : failed("the call keeps changing its instance");
-                            });
-                });
+                .thenCompose(answer -> onAnswer(admission, answer, session, attempt));
+    }
+
+    private CompletionStage<Iq> onAnswer(Admission admission, Iq answer, String session, int attempt) {
+        Jid call = callIn(answer, admission.domain);
+        if (call == null) {
+            return CompletableFuture.completedFuture(answer);
+        }
+        return record(admission, call, session).thenCompose(owner -> {
+            if (owner.equals(session)) {
+                return CompletableFuture.completedFuture(answer);
+            }
+            // Only the owner knows the call's current passcode and size.
+            Admission next = new Admission(
+                    admission.domain, admission.id, admission.request, ids.find(admission.domain, admission.id));
+            if (attempt >= MAX_ATTEMPTS) {
+                return failed("the call keeps changing its instance");
+            }
+            return ask(next, owner, attempt + 1);
+        });
     }
 
     private static @Nullable Jid callIn(Iq answer, String domain) {
@@ -183,16 +208,23 @@ public final class PoolAdmission {
                                     placement.in(State.RESERVED, pools.timers().now()))
                     : CompletableFuture.completedFuture(null);
         }
-        List<PoolInstance> all = pools.instances(call.domain());
+        AddressHome home = pools.homes().find(call);
+        List<PoolInstance> all = homes.candidatesForAdmission(call, home);
         List<PoolInstance> asked = all.stream()
                 .filter(each -> each.session().equals(session) && each.drain() == Drain.NONE)
                 .toList();
-        // The instance may have been drained or stopped since it was asked.
+        // The instance may have been drained or stopped since it was asked, or the address may have another home.
         CallPlacer.Reservation reservation =
-                placer.reserve(call, asked.isEmpty() ? all : asked, HostSelector::forNewCall);
+                placer.reserve(call, null, asked.isEmpty() ? all : asked, HostSelector::forNewCall);
+        Principal payer = Principal.unauthenticated(call.domain());
         return reservation == null
                 ? noInstance(call.domain())
-                : placer.place(call, reservation, State.RESERVED, Principal.unauthenticated(call.domain()));
+                : placer.place(
+                        call,
+                        reservation,
+                        State.RESERVED,
+                        payer,
+                        homes.moved(call, home, reservation.instance, Standing.OFFERED, payer));
     }
 
     private static <T> CompletionStage<T> noInstance(String domain) {

@@ -69,6 +69,8 @@ public final class PoolMaintainer implements AutoCloseable {
     private final Timers timers;
     private final CallPlacementStore placements;
     private final CallPlacer placer;
+    private final HomeAssigner homes;
+    private final OutlierDetector outliers;
     private final BridgeHandover handover;
     private final InstanceRequests requests;
     private final BackgroundTaskHealth health;
@@ -82,6 +84,8 @@ public final class PoolMaintainer implements AutoCloseable {
     public PoolMaintainer(
             Pools pools,
             CallPlacer placer,
+            HomeAssigner homes,
+            OutlierDetector outliers,
             BridgeHandover handover,
             InstanceRequests requests,
             MeterRegistry registry) {
@@ -90,6 +94,8 @@ public final class PoolMaintainer implements AutoCloseable {
         this.timers = pools.timers();
         this.placements = pools.placements();
         this.placer = placer;
+        this.homes = homes;
+        this.outliers = outliers;
         this.handover = handover;
         this.requests = requests;
         this.health = new BackgroundTaskHealth("call-placements", registry);
@@ -114,6 +120,10 @@ public final class PoolMaintainer implements AutoCloseable {
                 run("count", domain, () -> endIdleCalls(domain));
                 run("move", domain, () -> moveCalls(domain));
             }
+        }
+        if (second % COUNT_SECONDS == 0) {
+            run("homes", "", () -> homes.forgetExcess(this::isResponsibleFor));
+            outliers.expire(this::isResponsibleFor);
         }
         CallIdStore ids = new CallIdStore(cluster.tables());
         if (second % CallIdStore.LINGER.toSeconds() == 0 && !ids.isEmpty()) {
@@ -211,16 +221,19 @@ public final class PoolMaintainer implements AutoCloseable {
         CallParticipants participants = CallParticipants.of(cluster, domain);
         List<PoolInstance> instances = pools.instances(domain);
         Instant now = timers.now();
-        return change(
-                lost,
-                each -> participants.count(each.call()) > 0 && handover.awaitsSuccessor(each)
-                        ? passOn(each, instances, now)
-                        : handover.endCall(each).thenCompose(ended -> placements.replace(each.call(), each, null)));
+        return change(lost, each -> {
+            if (participants.direct().contains(each.call())) {
+                return handover.endDirectSessions(each.call()); // The next tick decides about the rest of the call.
+            }
+            return participants.count(each.call()) > 0 && handover.awaitsSuccessor(each)
+                    ? passOn(each, instances, now)
+                    : handover.endCall(each).thenCompose(ended -> homes.endPlacement(each));
+        });
     }
 
     private @Nullable CompletionStage<?> passOn(CallPlacement placement, List<PoolInstance> instances, Instant now) {
         Jid call = placement.call();
-        CallPlacer.Reservation successor = placer.reserve(call, instances, HostSelector::forRunningCall);
+        CallPlacer.Reservation successor = placer.reserve(call, null, instances, HostSelector::forRunningCall);
         if (successor == null) {
             return null;
         }
@@ -244,8 +257,13 @@ public final class PoolMaintainer implements AutoCloseable {
         List<PoolInstance> leaving = leaving(domain);
         Set<String> sessions = leaving.stream().map(PoolInstance::session).collect(Collectors.toSet());
         List<CallPlacement> all = placements.all(domain);
+        Set<Jid> immovable = leaving.isEmpty()
+                ? Set.of()
+                : CallParticipants.of(cluster, domain).direct();
         CompletionStage<?> marked = change(all, each -> {
-            State next = sessions.contains(each.session()) ? State.MOVING : State.RUNNING;
+            State next = sessions.contains(each.session()) && !immovable.contains(each.call())
+                    ? State.MOVING
+                    : State.RUNNING;
             return (each.state() == State.RUNNING || each.state() == State.MOVING) && each.state() != next
                     ? placements.replace(each.call(), each, each.in(next, timers.now()))
                     : null;
@@ -281,7 +299,9 @@ public final class PoolMaintainer implements AutoCloseable {
                             moving.size(),
                             domain);
                     Instant now = timers.now();
-                    return change(moving, each -> passOn(each, targets, now)).thenAccept(moved -> {});
+                    Set<Jid> immovable = CallParticipants.of(cluster, domain).direct();
+                    return change(moving, each -> immovable.contains(each.call()) ? null : passOn(each, targets, now))
+                            .thenAccept(moved -> {});
                 }));
     }
 
@@ -301,6 +321,9 @@ public final class PoolMaintainer implements AutoCloseable {
         return change(all, each -> {
             PoolInstance owner = owners.get(each.session());
             CallPlacement next = owner == null ? each : afterCount(each, owner, participants, now);
+            if (next == null) {
+                return homes.endPlacement(each);
+            }
             return each.equals(next) ? null : placements.replace(each.call(), each, next);
         });
     }

@@ -1,14 +1,11 @@
 package org.trestle.xmpp.pool;
 
-import com.google.common.hash.Hashing;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
-import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.connector.SequenceId;
@@ -17,19 +14,15 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.handover.AddressUse;
 import org.trestle.xmpp.handover.BridgeHandover;
-import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacement.State;
-import org.trestle.xmpp.placement.HostSelector;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.placement.Pools;
-import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.route.bus.Envelope;
 
 /**
@@ -37,32 +30,24 @@ import org.trestle.xmpp.route.bus.Envelope;
  *
  * <ol>
  *   <li>An answer goes to the instance that has asked.
- *   <li>A stanza for a call with a {@link CallPlacement} goes to its owner. A join creates the placement first.
- *   <li>Any other stanza goes to the instance with the highest affinity to its recipient or, if that is the domain, to its sender.
+ *   <li>A stanza for a call with a {@link CallPlacement} goes to its owner. A stanza that begins a call creates the placement first.
+ *   <li>Any other stanza goes to the home of its recipient; see {@link HomeAssigner}.
  * </ol>
  */
 public final class PoolRouter {
-    private static final StanzaError ALL_DRAINING = StanzaError.of(
-            StanzaError.Condition.RECIPIENT_UNAVAILABLE,
-            "every instance of this bridge is draining, so it starts no new call; try again later");
-
     private final Pools pools;
-    private final CallPlacer placer;
+    private final HomeAssigner homes;
+    private final OutlierDetector outliers;
     private final BridgeHandover handover;
-    private final JidPriorityClassifier priorities;
     private final FormerOwnerFilter formerOwners;
 
     public PoolRouter(
-            Pools pools,
-            CallPlacer placer,
-            BridgeHandover handover,
-            JidPriorityClassifier priorities,
-            Endpoints endpoints) {
+            Pools pools, HomeAssigner homes, OutlierDetector outliers, BridgeHandover handover, Endpoints endpoints) {
         this.formerOwners = new FormerOwnerFilter(pools, endpoints);
         this.pools = pools;
-        this.placer = placer;
+        this.homes = homes;
+        this.outliers = outliers;
         this.handover = handover;
-        this.priorities = priorities;
     }
 
     public boolean isPool(String domain) {
@@ -121,48 +106,47 @@ public final class PoolRouter {
 
     private @Nullable String sessionFor(Jid subject, Jid to) {
         CallPlacement placement = pools.placements().find(to);
-        return placement == null ? sessionWithAffinity(subject, to.domain()) : placement.session();
+        if (placement != null) {
+            return placement.session();
+        }
+        PoolInstance instance = homes.instanceFor(to, subject);
+        return instance == null ? null : instance.session();
     }
 
-    private @Nullable String sessionWithAffinity(Jid subject, String domain) {
-        return pools.instances(domain).stream()
-                .min(Comparator.comparing((PoolInstance each) -> !each.isReady())
-                        .thenComparing(each -> each.drain() != Drain.NONE)
-                        .thenComparing(affinityTo(subject)))
-                .map(PoolInstance::session)
-                .orElse(null);
-    }
-
-    /** Orders instances by rendezvous hashing, so that an address changes its instance only when that one goes, or to a new one. */
-    static Comparator<PoolInstance> affinityTo(Jid subject) {
-        long high = (long) subject.toString().hashCode() << Integer.SIZE;
-        return Comparator.comparingInt(each -> Hashing.murmur3_32_fixed()
-                .hashLong(high | Integer.toUnsignedLong(each.name().hashCode()))
-                .asInt());
-    }
-
-    /** Decides about the oldest stanza of a queue. It is asked again until the stanza has left that queue. */
-    public PoolDecision decide(Envelope envelope) {
+    /**
+     * Decides about the oldest stanza of a queue. It is asked again until the stanza has left that queue.
+     *
+     * @param wasSent whether an instance may have received the stanza already
+     */
+    public PoolDecision decide(Envelope envelope, boolean wasSent) {
         String asker = askerOf(envelope);
         if (asker != null) {
             return new PoolDecision.Send(asker);
         }
-        if (isForEndedSession(envelope)) {
+        if (isForEndedSession(envelope) || BridgeHandover.answersTermination(envelope.stanza())) {
             return new PoolDecision.Refuse(null);
         }
         Jid to = envelope.recipient();
         CallPlacement placement = pools.placements().find(to);
+        AddressUse use = useOf(envelope.stanza(), to);
         if (placement != null) {
-            return decideByPlacement(placement, envelope.stanza());
+            return decideByPlacement(placement, envelope.stanza(), use, wasSent || envelope.mayBeResent());
         }
         if (pools.leases().of(to.domain()).holder() != null) {
             return PoolDecision.WAIT; // The bridge has just become a pool, and its running calls are being placed.
         }
-        if (isJoin(envelope.stanza())) {
-            return place(envelope);
+        PoolDecision assignment = use == AddressUse.NONE ? null : homes.assign(envelope, use);
+        if (assignment != null) {
+            return assignment;
         }
-        String session = sessionWithAffinity(subjectOf(envelope.stanza().from(), to), to.domain());
-        return session == null ? new PoolDecision.NoInstance() : new PoolDecision.Send(session);
+        PoolInstance instance =
+                homes.instanceFor(to, subjectOf(envelope.stanza().from(), to));
+        if (instance == null) {
+            return new PoolDecision.NoInstance();
+        }
+        PoolDecision decision = send(envelope.stanza(), use, to.bare(), instance.session());
+        // A restoration may have finished since the assignment, and the call still needs its placement.
+        return use.beginsCall() && decision instanceof PoolDecision.Send ? PoolDecision.WAIT : decision;
     }
 
     /** See {@link FormerOwnerFilter#isDuplicate}. */
@@ -177,33 +161,25 @@ public final class PoolRouter {
                         .anyMatch(ending -> RequestTags.isAnswerFor(answer.stanza(), ending.session()));
     }
 
-    private static boolean isJoin(Stanza stanza) {
-        return stanza instanceof Presence presence
-                && presence.type() == Presence.Type.AVAILABLE
-                && Muc.isJoin(presence);
+    private AddressUse useOf(Stanza stanza, Jid to) {
+        AddressUse use = to.local() == null ? AddressUse.NONE : AddressUse.of(stanza);
+        return use == AddressUse.JOIN || pools.hasHomes(to.domain()) ? use : AddressUse.NONE;
     }
 
-    private PoolDecision place(Envelope join) {
-        Jid call = join.recipient().bare();
-        List<PoolInstance> instances = pools.instances(call.domain());
-        CallPlacer.Reservation reservation = placer.reserve(call, instances, HostSelector::forNewCall);
-        if (reservation == null) {
-            return instances.isEmpty() ? new PoolDecision.NoInstance() : new PoolDecision.Refuse(ALL_DRAINING);
-        }
-        StanzaSource source = join.source();
-        Principal payer =
-                priorities.payerOf(join.stanza(), join.priority(), source == null ? null : source.principal());
-        return new PoolDecision.Wait(placer.place(call, reservation, State.RUNNING, payer));
-    }
-
-    private PoolDecision decideByPlacement(CallPlacement placement, Stanza stanza) {
+    private PoolDecision decideByPlacement(CallPlacement placement, Stanza stanza, AddressUse use, boolean isResent) {
         Jid call = placement.call();
         String session = placement.session();
         if (placement.state() == State.MOVING || !pools.isLeased(call.domain(), session)) {
             return PoolDecision.WAIT;
         }
-        boolean isJoin = isJoin(stanza);
-        if (isJoin && placement.state() != State.RUNNING) {
+        Jid from = stanza.from();
+        CompletionStage<?> retry = from != null && !isResent && OutlierDetector.isAttempt(stanza, use)
+                ? homes.retryElsewhere(placement, from)
+                : null;
+        if (retry != null) {
+            return new PoolDecision.Wait(retry);
+        }
+        if (use.needsPlacement() && placement.state() != State.RUNNING) {
             // A call that has ended on a draining instance is about to lose its placement, and then begins elsewhere.
             return placement.state() == State.IDLE
                             && pools.drains()
@@ -219,11 +195,20 @@ public final class PoolRouter {
                                     placement.in(State.RUNNING, pools.timers().now())));
         }
         return switch (handover.admit(placement, stanza)) {
-            case SEND -> isJoin ? afterAdmission(stanza, session) : new PoolDecision.Send(session);
+            case SEND -> send(stanza, use, call, session);
             case WAIT -> PoolDecision.WAIT;
             case REFUSE -> new PoolDecision.Refuse(BridgeHandover.NOT_READY);
             case DISCARD -> new PoolDecision.Refuse(null);
         };
+    }
+
+    private PoolDecision send(Stanza stanza, AddressUse use, Jid call, String session) {
+        CompletionStage<?> restoration =
+                use == AddressUse.NONE ? null : handover.protectedRooms().admit(stanza, call, session);
+        if (restoration != null) {
+            return new PoolDecision.Wait(restoration);
+        }
+        return use == AddressUse.JOIN ? afterAdmission(stanza, session) : new PoolDecision.Send(session);
     }
 
     /** The instance that has admitted a guest may no longer be the one that has its call. */
@@ -234,6 +219,25 @@ public final class PoolRouter {
         }
         CompletableFuture<?> admission = handover.guests().readmit(Objects.requireNonNull(join.from()), connection);
         return admission.isDone() ? new PoolDecision.Send(session) : new PoolDecision.Wait(admission);
+    }
+
+    /** Notes a stanza that is written to a connector's session. */
+    public void onDelivered(Stanza stanza, String session) {
+        Jid to = stanza.to();
+        Jid from = stanza.from();
+        if (to != null && from != null && to.local() != null && pools.hasHomes(to.domain())) {
+            outliers.onDelivered(stanza, to.bare(), from, session);
+        }
+    }
+
+    /** Notes a stanza from a connector's session. Returns the commit that must precede its routing, or null. */
+    public @Nullable CompletionStage<?> onSent(Stanza stanza, String session) {
+        Jid from = stanza.from();
+        if (from == null || from.local() == null || !pools.hasHomes(from.domain())) {
+            return null;
+        }
+        CompletionStage<?> failure = outliers.onSent(stanza, from.bare(), session);
+        return failure != null ? failure : homes.claim(stanza, from.bare(), session);
     }
 
     /** Returns an instance's stanza as it is routed; see {@link RequestTags}. */

@@ -218,6 +218,19 @@ final class CallRestorationTest extends BridgeHandoverFixture {
         assertEquals(Map.of("ben", "participant", "cy", "participant"), program.roles);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"moderator", "participant"})
+    void theRolesAreRestoredAlthoughTheOwnerHasLeft(String role) throws Exception {
+        meet(Kind.STANDARD, "ann", "ben", "cy");
+        ask("ann", "admin", "<item nick='ben' role='" + role + "'/>");
+        ask("ann", "admin", "<item nick='cy' role='visitor'/>");
+        leave("ann");
+        switchTo("b", newProgram());
+        pass(6);
+        assertEquals(Map.of("ben", role, "cy", "visitor"), program.roles);
+        assertEquals("participants taken back: 2 of 2", report().summary());
+    }
+
     @Test
     void aRoomThatWasNeverUnlockedStaysLocked() throws Exception {
         meet(Kind.STANDARD);

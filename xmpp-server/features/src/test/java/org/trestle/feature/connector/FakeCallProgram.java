@@ -18,7 +18,6 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
-import org.trestle.server.TestCluster;
 
 /** The memory of a bridge's program with one call, which the first participant moderates. */
 final class FakeCallProgram {
@@ -47,6 +46,9 @@ final class FakeCallProgram {
     boolean ignoresRequests;
     boolean isLocked;
 
+    /** The full JID from which each user has last joined. */
+    private final Map<String, Jid> sessions = new HashMap<>();
+
     private final Kind kind;
     private final Jid call;
     private final Consumer<Stanza> output;
@@ -73,6 +75,7 @@ final class FakeCallProgram {
 
     private void join(Presence presence, String name) {
         joins.add(name);
+        sessions.put(name, presence.from());
         Element request = presence.child("x", MUC);
         Element password = request == null ? null : request.child("password", MUC);
         boolean isNew = roles.isEmpty() && !config.containsKey("persistentroom");
@@ -108,7 +111,9 @@ final class FakeCallProgram {
         Element query = iq.children().get(0);
         Element form = query.child("x", DataForm.NAMESPACE);
         Element item = query.child("item", MUC + "#admin");
-        if (refusesRequests || !"owner".equals(affiliations.get(sender))) {
+        // Like Prosody, it accepts a change of a role only from an occupant.
+        boolean isAbsent = item != null && item.attribute("role") != null && !roles.containsKey(sender);
+        if (refusesRequests || isAbsent || !"owner".equals(affiliations.get(sender))) {
             refuse(iq, Condition.FORBIDDEN);
             return;
         }
@@ -153,11 +158,7 @@ final class FakeCallProgram {
         }
         user.append("/><status code='110'/>");
         List.of(codes).forEach(code -> user.append("<status code='" + code + "'/>"));
-        output.accept(Presence.of(
-                type,
-                Jid.of(call + "/" + name),
-                Jid.of(name + "@" + TestCluster.DOMAIN + "/desk"),
-                Element.parse(user + "</x>")));
+        output.accept(Presence.of(type, Jid.of(call + "/" + name), sessions.get(name), Element.parse(user + "</x>")));
     }
 
     private void refuse(Stanza stanza, Condition condition) {

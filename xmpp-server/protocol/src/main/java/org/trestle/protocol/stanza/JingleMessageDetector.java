@@ -17,6 +17,13 @@ public final class JingleMessageDetector {
         return namespace.startsWith(NAMESPACE_PREFIX);
     }
 
+    /** Returns whether the message proposes a call. */
+    public static boolean isProposal(Message message) {
+        return CANDIDATES.isIn(message.content())
+                && message.children().stream()
+                        .anyMatch(child -> child.name().equals("propose") && isNamespace(child.namespace()));
+    }
+
     /**
      * Returns whether the message has a XEP-0353 element as a child. A quick scan of the element names avoids parsing
      * most other messages.

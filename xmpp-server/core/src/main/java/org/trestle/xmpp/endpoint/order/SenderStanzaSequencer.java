@@ -237,12 +237,18 @@ public final class SenderStanzaSequencer {
      * Handles a stanza that has just been received, now or as soon as it cannot overtake an earlier one on which it depends.
      */
     public void receive(Stanza stanza, Sender sender) {
+        receive(stanza, sender, null);
+    }
+
+    /** @param prerequisite if present, the stanza also waits until this stage has completed or failed */
+    public void receive(Stanza stanza, Sender sender, @Nullable CompletionStage<?> prerequisite) {
         StanzaPath path = pathOf(stanza, sender);
         List<Jid> keys = keysOf(stanza, path, sender);
         boolean precedesJournal = path.isNumberedCommit() && deferred == null && sender.mayPrecedeJournal(stanza);
         CompletionStage<?> journaled =
                 !precedesJournal && (path.usesBus() || path.usesLog()) ? sender.awaitJournal() : null;
         if (journaled == null
+                && prerequisite == null
                 && (deferred == null || (waiting != null && mayOvertake(stanza, path, keys, waiting)))
                 && mayStart(stanza, keys, path)
                 && !awaitsFailover(stanza, path, sender)
@@ -252,6 +258,9 @@ public final class SenderStanzaSequencer {
         }
         if (precedesJournal) {
             journaled = sender.awaitJournal(); // The message may take another path when its turn comes.
+        }
+        if (prerequisite != null) {
+            journaled = journaled == null ? prerequisite : allOf(List.of(journaled, prerequisite));
         }
         if (deferred == null) {
             deferred = new ArrayList<>();

@@ -251,7 +251,7 @@ final class ComponentQueue {
                     ? refuseNext(refusal.error())
                     : cause instanceof StateFullException && refuseNext(StanzaBouncer.QUEUE_FULL);
         }
-        PoolDecision decision = services.pools.decide(next.envelope);
+        PoolDecision decision = services.pools.decide(next.envelope, next.wasSent);
         if (decision instanceof PoolDecision.Send send) {
             return sendUnlessDuplicate(next, send.session());
         }

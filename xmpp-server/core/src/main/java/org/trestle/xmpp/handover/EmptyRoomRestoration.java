@@ -1,0 +1,145 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
+
+/**
+ * Gives the settings of an empty room to one instance, in an {@link OwnerVisit} over a connection on this node. The program then decides
+ * whether the room outlasts the visit, and whom it admits. The answers are read from the {@link CallRecord}, because they can arrive at
+ * another node. The steps never overlap.
+ */
+final class EmptyRoomRestoration {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+    /** The marks for the visitor's own presence. The IDs of its requests are the other ones. */
+    private static final String JOIN = "join";
+
+    private static final String ENTRY = "entry";
+    private static final String DEPARTURE = "departure";
+
+    private final CallRecordStore records;
+    private final BridgeInstances instances;
+    private final Timers timers;
+    private final Consumer<Stanza> output;
+    private final ComponentConnectionEntry connection;
+    private final OwnerVisit visit;
+    private final Jid call;
+    private final String instance;
+    private final long startNanos;
+
+    EmptyRoomRestoration(
+            CallRecordStore records,
+            BridgeInstances instances,
+            ComponentConnectionEntry connection,
+            OwnerVisit visit,
+            Consumer<Stanza> output) {
+        this.records = records;
+        this.instances = instances;
+        this.timers = instances.pools().timers();
+        this.output = output;
+        this.connection = connection;
+        this.visit = visit;
+        this.call = visit.occupant().bare();
+        this.instance = BridgeInstances.of(connection);
+        this.startNanos = timers.nanos();
+    }
+
+    /** Notes what an instance has sent to the visitor. */
+    static void onAnswer(CallRecord record, OwnerVisit visit, Stanza answer, String at) {
+        if (answer instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(CallReplay.ID_PREFIX)) {
+            record.onVisitAnswered(at, iq.id(), !iq.isError());
+        } else if (answer instanceof Presence presence) {
+            Muc.Status status = Muc.Status.of(presence);
+            boolean isOwn = status.isSelfPresence() || visit.occupant().equals(presence.from());
+            if (presence.isError()) {
+                // A room that exists with an earlier password refuses the join, but still obeys its owner.
+                record.onVisitAnswered(at, JOIN, !AddressUse.isFailure(presence));
+            } else if (isOwn && presence.type() == Presence.Type.UNAVAILABLE) {
+                record.onVisitAnswered(at, DEPARTURE, true);
+            } else if (isOwn) {
+                record.onVisitAnswered(at, JOIN, true);
+                record.onVisitAnswered(at, ENTRY, true);
+                if (status.isNewRoom()) {
+                    record.onRecreated(at);
+                }
+            }
+        }
+    }
+
+    /** Completes when the record names the instance as the keeper of the settings. The message of a failure is the reason. */
+    CompletableFuture<Void> run() {
+        return records.update(call, record -> record.beginVisit(instance))
+                .thenCompose(begun -> {
+                    output.accept(visit.join());
+                    return await(List.of(JOIN));
+                })
+                .thenCompose(record -> await(sendSettings(record)))
+                .whenComplete((record, failure) -> output.accept(visit.departure()))
+                .thenCompose(record -> await(record.visitAnswers.containsKey(ENTRY) ? List.of(DEPARTURE) : List.of()))
+                .thenCompose(left -> records.update(call, record -> record.endVisit(instance)));
+    }
+
+    /** Returns the IDs of the requests that must succeed. */
+    private List<String> sendSettings(CallRecord record) {
+        CallSettings settings = record.settings();
+        String name = instances.nameOf(call.domain(), instance);
+        boolean isCreated = settings.recreatedOn.contains(name);
+        boolean hasKeptRoom = !isCreated && name.equals(settings.keeperName);
+        if (hasKeptRoom && (settings.hasGaps || (settings.isCreationSeen && record.visitAnswers.containsKey(ENTRY)))) {
+            return List.of(); // The program's storage may be newer than the record.
+        }
+        if (settings.hasGaps || (isCreated && !settings.isCreationSeen)) {
+            throw new IllegalStateException("the cluster has not seen all of its settings");
+        }
+        List<String> required = new ArrayList<>();
+        int number = 0;
+        for (CallSettings.Request request : settings.restoration(visit.seat(isCreated), List.of())) {
+            String id = CallReplay.ID_PREFIX + Long.toHexString(startNanos) + '-' + ++number;
+            output.accept(Iq.of(Iq.Type.SET, visit.visitor(), call, id, request.query()));
+            if (request.isRequired()) {
+                required.add(id);
+            }
+        }
+        return required;
+    }
+
+    private CompletionStage<CallRecord> await(List<String> marks) {
+        CompletableFuture<CallRecord> accepted = new CompletableFuture<>();
+        poll(marks, Long.MAX_VALUE, timers.nanos(), accepted);
+        return accepted;
+    }
+
+    /** Each answer restarts the timeout, so a slow program can work through a long list of affiliations. */
+    private void poll(
+            List<String> marks, long missingBefore, long progressNanos, CompletableFuture<CallRecord> accepted) {
+        CallRecord record = records.findWithoutSeats(call);
+        if (record == null || !record.isVisiting(instance) || !instances.isListed(connection)) {
+            accepted.cancel(false);
+            return;
+        }
+        long missing = marks.stream()
+                .filter(each -> !record.visitAnswers.containsKey(each))
+                .count();
+        long since = missing < missingBefore ? timers.nanos() : progressNanos;
+        if (marks.stream().anyMatch(each -> !record.visitAnswers.getOrDefault(each, true))) {
+            accepted.completeExceptionally(new IllegalStateException("that instance has refused its owner's requests"));
+        } else if (missing == 0) {
+            accepted.complete(record);
+        } else if (timers.nanos() - since >= Handover.TIMEOUT.toNanos()) {
+            accepted.completeExceptionally(new IllegalStateException(
+                    "that instance has not answered within " + Handover.TIMEOUT.toSeconds() + " s"));
+        } else {
+            timers.after(POLL_INTERVAL, () -> poll(marks, missing, since, accepted));
+        }
+    }
+}

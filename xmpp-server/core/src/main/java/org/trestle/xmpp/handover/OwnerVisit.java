@@ -1,0 +1,50 @@
+package org.trestle.xmpp.handover;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+
+/**
+ * A brief join by the server in the name of a room's absent owner. XEP-0045 has no other way to create a room, and most services accept
+ * changes of roles only from an occupant. What the room sends to the visitor is not routed.
+ */
+record OwnerVisit(Jid visitor, Jid occupant, String password) {
+    /** The resource and the nickname. It is constant, so that the next visit ends an interrupted one. */
+    static final String NAME = "handover-restore";
+
+    /** Returns null if the room has no known owner. */
+    static @Nullable OwnerVisit of(CallRecord record) {
+        Jid owner = record.settings().owner();
+        return owner == null
+                ? null
+                : new OwnerVisit(
+                        Jid.of(owner + "/" + NAME),
+                        Jid.of(record.call + "/" + NAME),
+                        record.settings().passwordForVisit());
+    }
+
+    Presence join() {
+        Element request = Element.of("x", Muc.NAMESPACE)
+                .child(Element.of("history", Muc.NAMESPACE)
+                        .attribute("maxchars", "0")
+                        .build())
+                .build();
+        return CallJoin.withPassword(Presence.of(Presence.Type.AVAILABLE, visitor, occupant, request), password);
+    }
+
+    Presence departure() {
+        return Presence.of(Presence.Type.UNAVAILABLE, visitor, occupant);
+    }
+
+    /** Returns the visitor as the first participant of a restoration. */
+    Seat seat(boolean hasCreatedRoom) {
+        Seat seat = new Seat(visitor, occupant, Instant.EPOCH);
+        seat.affiliation = "owner";
+        seat.grantedAffiliation = "owner";
+        seat.password = password;
+        seat.hasCreatedRoom = hasCreatedRoom;
+        return seat;
+    }
+}

@@ -1,0 +1,349 @@
+package org.trestle.xmpp.pool;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.BridgeDrains.Drain;
+import org.trestle.base.budget.Principal;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.JingleMessageDetector;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.handover.AddressUse;
+import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.handover.ProtectedRoomGuard;
+import org.trestle.xmpp.placement.AddressHome;
+import org.trestle.xmpp.placement.AddressHome.Protection;
+import org.trestle.xmpp.placement.AddressHome.Standing;
+import org.trestle.xmpp.placement.AddressHomeStore;
+import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.CallPlacement.State;
+import org.trestle.xmpp.placement.HostSelector;
+import org.trestle.xmpp.placement.PoolInstance;
+import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.policy.JidPriorityClassifier;
+import org.trestle.xmpp.route.bus.Envelope;
+
+/**
+ * Gives each address of a pool one {@link AddressHome}, and begins its calls there. The first stanza in either direction waits for that
+ * commit. A home changes only when the address is used while its instance is absent, is draining or has failed there. Thread-safe.
+ */
+public final class HomeAssigner implements AutoCloseable {
+    private static final StanzaError ALL_DRAINING = StanzaError.of(
+            StanzaError.Condition.RECIPIENT_UNAVAILABLE,
+            "every instance of this bridge is draining, so it starts no new call; try again later");
+    private static final StanzaError TOO_MANY_ROOMS = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server cannot remember another room for this sender; destroy the persistent rooms that are not needed");
+
+    private static final int MAX_CLAIM_ATTEMPTS = 3;
+    private static final int MAX_DELETIONS_PER_STEP = 1000;
+
+    private final Pools pools;
+    private final AddressHomeStore homes;
+    private final CallPlacer placer;
+    private final BridgeHandover handover;
+    private final ProtectedRoomGuard rooms;
+    private final JidPriorityClassifier priorities;
+    private final HomeBudget budget;
+
+    /** The commits for which the instances' stanzas from each address wait. */
+    private final Map<Jid, CompletableFuture<?>> claims = new ConcurrentHashMap<>();
+
+    /** The addresses whose acceptance this node is committing. */
+    private final Set<Jid> acceptances = ConcurrentHashMap.newKeySet();
+
+    public HomeAssigner(Pools pools, CallPlacer placer, BridgeHandover handover, JidPriorityClassifier priorities) {
+        this.pools = pools;
+        this.homes = pools.homes();
+        this.placer = placer;
+        this.handover = handover;
+        this.rooms = handover.protectedRooms();
+        this.priorities = priorities;
+        this.budget = new HomeBudget(pools);
+    }
+
+    private static @Nullable PoolInstance named(@Nullable String name, List<PoolInstance> instances) {
+        return instances.stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static @Nullable PoolInstance instanceOf(@Nullable AddressHome home, List<PoolInstance> instances) {
+        return home == null ? null : named(home.instance(), instances);
+    }
+
+    /**
+     * Returns the instance that gets the stanzas for an address without a placement, or null if the pool is empty. Without a home, that
+     * is the oldest instance, which is the only choice that no other instance's arrival changes.
+     *
+     * @param subject what the nodes hash at a feature level without homes
+     */
+    @Nullable
+    PoolInstance instanceFor(Jid address, Jid subject) {
+        String domain = address.domain();
+        List<PoolInstance> instances = pools.instances(domain);
+        PoolInstance home = instanceOf(homes.find(address), instances);
+        boolean hasHomes = pools.hasHomes(domain);
+        return home != null
+                ? home
+                : instances.stream()
+                        .min(Comparator.comparing((PoolInstance each) ->
+                                        hasHomes ? !pools.works(domain, each.holder()) : !each.isReady())
+                                .thenComparing(each -> each.drain() != Drain.NONE)
+                                .thenComparing(
+                                        hasHomes
+                                                ? Comparator.comparing(
+                                                        each -> each.holder().since())
+                                                : CallPlacer.affinityTo(subject)))
+                        .orElse(null);
+    }
+
+    /** Decides about a stanza for an address without a placement. Returns null if it needs no commit, and goes to {@link #instanceFor}. */
+    @Nullable
+    PoolDecision assign(Envelope envelope, AddressUse use) {
+        Jid address = envelope.recipient().bare();
+        List<PoolInstance> instances = pools.instances(address.domain());
+        AddressHome home = homes.find(address);
+        PoolInstance current = instanceOf(home, instances);
+        StanzaSource source = envelope.source();
+        Principal payer =
+                priorities.payerOf(envelope.stanza(), envelope.priority(), source == null ? null : source.principal());
+        // An exchange may be no call at all, so it is not refused for the lack of a placement.
+        boolean isCall = use == AddressUse.EXCHANGE ? placer.hasSpareRoom(payer) : use.needsPlacement();
+        Standing standing = use == AddressUse.QUERY ? Standing.QUERIED : Standing.OFFERED;
+        if (home != null && current != null && !mustMove(home, current, isCall, use.beginsCall())) {
+            if (rooms.needsRestoration(address, current.session())
+                    || (!isCall && home.standing().compareTo(standing) >= 0)) {
+                return null;
+            }
+            instances = List.of(current);
+        } else if (instances.isEmpty() || (home == null && !isCall && !budget.tryAdd(payer))) {
+            return null;
+        }
+        if (use == AddressUse.JOIN
+                && (home == null || home.protection() != Protection.PERSISTENT)
+                && !budget.admitsRoom(payer)) {
+            return new PoolDecision.Refuse(TOO_MANY_ROOMS);
+        }
+        boolean mayBeDraining = !use.beginsCall() && (current == null || !isCall || use == AddressUse.ADMINISTRATION);
+        CallPlacer.Reservation reservation = placer.reserve(
+                address,
+                envelope.stanza().from(),
+                candidates(address, home, instances),
+                candidates -> select(candidates, isCall, mayBeDraining));
+        if (reservation == null) {
+            return use.beginsCall() ? new PoolDecision.Refuse(ALL_DRAINING) : null;
+        }
+        AddressHome next = moved(address, home, reservation.instance, standing, payer);
+        // A room that stays closed gets no placement.
+        boolean isClosed = rooms.needsRestoration(address, reservation.instance.session());
+        if (next == null || (isCall && !isClosed)) {
+            return new PoolDecision.Wait(placer.place(address, reservation, State.RUNNING, payer, next));
+        }
+        reservation.release();
+        boolean isUnchanged = home != null && isClosed && !home.hasFailed() && reservation.instance.equals(current);
+        return isUnchanged ? null : new PoolDecision.Wait(homes.putIfIdle(next));
+    }
+
+    /** Homes add no load, so a burst of them would all go to the same instance if the load counted. */
+    private static @Nullable PoolInstance select(
+            List<HostSelector.Candidate<PoolInstance>> all, boolean isCall, boolean mayBeDraining) {
+        List<HostSelector.Candidate<PoolInstance>> candidates = isCall
+                ? all
+                : all.stream()
+                        .map(each -> new HostSelector.Candidate<>(each.host(), each.drain(), each.penalty(), 0))
+                        .toList();
+        return mayBeDraining ? HostSelector.forRunningCall(candidates) : HostSelector.forNewCall(candidates);
+    }
+
+    private boolean mustMove(AddressHome home, PoolInstance current, boolean isCall, boolean beginsCall) {
+        return (isCall && (current.drain() != Drain.NONE || home.standing() == Standing.QUERIED))
+                || (home.hasFailed() && (beginsCall || rooms.needsRestoration(home.address(), current.session())));
+    }
+
+    /** Leaves out an instance that has just failed at the address, and prefers the one that has the settings of its room. */
+    private List<PoolInstance> candidates(Jid address, @Nullable AddressHome home, List<PoolInstance> instances) {
+        List<PoolInstance> others = instances.stream()
+                .filter(each -> each.acceptsCalls() && (home == null || !home.hasFailedOn(each.name())))
+                .toList();
+        PoolInstance keeper = named(rooms.keeperOf(address), others);
+        return keeper != null ? List.of(keeper) : others.isEmpty() ? instances : others;
+    }
+
+    /** Returns the instances on which a guest's admission may begin a call at an address. */
+    List<PoolInstance> candidatesForAdmission(Jid address, @Nullable AddressHome home) {
+        List<PoolInstance> instances = pools.instances(address.domain());
+        PoolInstance current = instanceOf(home, instances);
+        return home != null && current != null && !mustMove(home, current, true, true)
+                ? List.of(current)
+                : candidates(address, home, instances);
+    }
+
+    /** Returns the home of an address on an instance, or null at a feature level without homes. */
+    @Nullable
+    AddressHome moved(Jid address, @Nullable AddressHome home, PoolInstance to, Standing standing, Principal payer) {
+        Instant now = pools.timers().now();
+        return pools.hasHomes(address.domain())
+                ? (home == null ? AddressHome.of(address, to.name(), HomeBudget.creatorOf(payer), now) : home)
+                        .on(to.name(), standing, now)
+                : null;
+    }
+
+    /** Passes a call to another instance if its own has failed to begin it, and nobody else is in it. Returns null otherwise. */
+    @Nullable
+    CompletionStage<?> retryElsewhere(CallPlacement placement, Jid caller) {
+        Jid call = placement.call();
+        AddressHome home = homes.find(call);
+        if (home == null || !home.hasFailedOn(placement.instance().name()) || !handover.isVacantFor(call, caller)) {
+            return null;
+        }
+        List<PoolInstance> others = pools.instances(call.domain()).stream()
+                .filter(each -> each.acceptsCalls() && !home.hasFailedOn(each.name()))
+                .toList();
+        CallPlacer.Reservation next =
+                placer.reserve(call, caller, candidates(call, home, others), HostSelector::forNewCall);
+        if (next == null) {
+            return null;
+        }
+        Instant now = pools.timers().now();
+        CallPlacement passed =
+                placement.passedTo(next.instance.holder(), pools.leases().of(call.domain(), placement.session()), now);
+        return pools.placements()
+                .replace(call, placement, passed, home.on(next.instance.name(), Standing.OFFERED, now))
+                .whenComplete((done, failure) -> next.release());
+    }
+
+    /** Binds an address to the instance that sends from it. Returns what the stanza must wait for, so that its answers find that instance. */
+    @Nullable
+    CompletionStage<?> claim(Stanza stanza, Jid address, String session) {
+        CompletableFuture<?> earlier = claims.get(address);
+        AddressUse use = AddressUse.ofOutput(stanza);
+        if (use == AddressUse.NONE || (earlier != null && !use.needsPlacement())) {
+            return earlier;
+        }
+        CompletionStage<?> commit = earlier != null ? earlier : tryClaim(stanza, use, address, session);
+        if (commit == null) {
+            return null;
+        }
+        CompletableFuture<?> claim = repeat(commit, () -> tryClaim(stanza, use, address, session), MAX_CLAIM_ATTEMPTS)
+                .toCompletableFuture();
+        claims.put(address, claim);
+        claim.whenComplete((done, failure) -> claims.remove(address, claim));
+        return claim;
+    }
+
+    /** A commit can lose against another node's, so the tables are read again after each. */
+    private static CompletionStage<Void> repeat(
+            @Nullable CompletionStage<?> commit, Supplier<@Nullable CompletionStage<?>> next, int attempts) {
+        return commit == null
+                ? CompletableFuture.completedFuture(null)
+                : commit.thenCompose(done -> repeat(attempts == 0 ? null : next.get(), next, attempts - 1));
+    }
+
+    private @Nullable CompletionStage<?> tryClaim(Stanza stanza, AddressUse use, Jid address, String session) {
+        CallPlacement placement = pools.placements().find(address);
+        AddressHome home = homes.find(address);
+        Instant now = pools.timers().now();
+        if (placement != null && placement.session().equals(session)) {
+            accept(home, placement.instance().name());
+            return use.needsPlacement() && placement.state() == State.IDLE
+                    ? pools.placements().replace(address, placement, placement.in(State.RUNNING, now))
+                    : null;
+        }
+        List<PoolInstance> instances = pools.instances(address.domain());
+        PoolInstance sender = instances.stream()
+                .filter(each -> each.session().equals(session))
+                .findFirst()
+                .orElse(null);
+        if (sender == null) {
+            return null;
+        }
+        // A call that another instance offers cannot be answered anywhere else.
+        boolean rings =
+                use.beginsCall() || (stanza instanceof Message message && JingleMessageDetector.isProposal(message));
+        if (placement != null) {
+            return rings && rooms.keeperOf(address) == null && placement.state() == State.IDLE
+                    ? endPlacement(placement)
+                    : null;
+        }
+        PoolInstance current = instanceOf(home, instances);
+        boolean isOwn = sender.equals(current);
+        boolean isFree = home == null
+                || home.standing() == Standing.QUERIED
+                || (use.needsPlacement() && (current == null || current.drain() != Drain.NONE));
+        if (!isOwn && (!(isFree || rings) || rooms.keeperOf(address) != null)) {
+            return null;
+        }
+        Principal payer = priorities.principal(Objects.requireNonNull(stanza.to()));
+        AddressHome next = moved(address, home, sender, Standing.ACCEPTED, payer);
+        if (rings ? placer.hasRoom(payer) : use.needsPlacement() && placer.hasSpareRoom(payer)) {
+            return placer.place(address, placer.reserve(sender), State.RUNNING, payer, next);
+        }
+        if (home != null && isOwn && home.standing() != Standing.QUERIED) {
+            accept(home, sender.name());
+            return null;
+        }
+        return next != null && (home != null || budget.tryAdd(payer)) ? homes.putIfIdle(next) : null;
+    }
+
+    /** The home stays where it is, so no stanza waits for this commit. The next stanza repeats one that has failed. */
+    private void accept(@Nullable AddressHome home, String instance) {
+        if (home != null && home.standing() != Standing.ACCEPTED && acceptances.add(home.address())) {
+            homes.updateIfOn(
+                            home.address(),
+                            instance,
+                            each -> each.on(
+                                    instance, Standing.ACCEPTED, pools.timers().now()))
+                    .whenComplete((done, failure) -> acceptances.remove(home.address()));
+        }
+    }
+
+    /** Deletes a placement, and leaves its address on the same instance. */
+    CompletionStage<?> endPlacement(CallPlacement placement) {
+        Jid call = placement.call();
+        String owner = placement.instance().name();
+        AddressHome home = homes.find(call);
+        if (home == null) {
+            Instant now = pools.timers().now();
+            home = AddressHome.of(call, owner, HomeBudget.creatorOf(Principal.SERVER), now)
+                    .on(owner, Standing.ACCEPTED, now);
+        }
+        return pools.placements()
+                .replace(call, placement, null, pools.hasHomes(call.domain()) ? rooms.afterCall(home, owner) : null);
+    }
+
+    /** Deletes the homes that exceed the budget or belong to no pool, in the domains that match. */
+    CompletionStage<?> forgetExcess(Predicate<String> isResponsible) {
+        List<AddressHome> excess = budget.excess().stream()
+                .filter(each -> isResponsible.test(each.address().domain()))
+                .limit(MAX_DELETIONS_PER_STEP)
+                .toList();
+        List<CompletableFuture<?>> commits = new ArrayList<>();
+        if (!excess.isEmpty()) {
+            pools.cluster()
+                    .tables()
+                    .batch(() -> excess.forEach(
+                            each -> commits.add(homes.deleteIfIdle(each).toCompletableFuture())));
+        }
+        return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
+    }
+
+    @Override
+    public void close() {
+        budget.close();
+    }
+}

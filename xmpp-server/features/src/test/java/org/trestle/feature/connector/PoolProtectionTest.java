@@ -1,0 +1,199 @@
+package org.trestle.feature.connector;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.xml.Element;
+import org.trestle.server.Peer;
+import org.trestle.server.TestCluster;
+
+/** A protected room of a pool never opens without its protection, also if it moves while it is empty. */
+@Tag("slow")
+@Tag("selection")
+final class PoolProtectionTest extends PoolFixture {
+    private final Peer ann = user("ann");
+    private final Peer eve = user("eve");
+    private final Peer ben = user("ben");
+    private final Instance first;
+    private final Instance second;
+    private int requests;
+
+    PoolProtectionTest() throws Exception {
+        setPool(true);
+        first = start("a");
+        join(ann, "room");
+        second = start("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"drain", "failure", "failure during the call", "restart"})
+    void aPersistentRoomIsRestoredBeforeAnybodyEnters(String cause) throws Exception {
+        protect("1");
+        if (!cause.endsWith("call")) {
+            leave(ann, "room");
+        }
+        if (cause.equals("drain")) {
+            pass(200);
+            drain(first);
+        } else {
+            first.stop();
+        }
+        Instance next = cause.equals("restart") ? start("a") : second;
+        ann.inbox.clear();
+
+        assertAnswer(eve, "sesame", "forbidden");
+        assertAnswer(ben, "guess", "not-authorized");
+        assertAnswer(ben, "sesame", "participant");
+        assertEquals(first.room.config, next.room.config);
+        assertEquals(first.room.affiliations, next.room.affiliations);
+        assertEquals(Set.of("ben"), next.room.roles.keySet());
+        assertEquals("[]", received(ann));
+    }
+
+    @Test
+    void theChangesOfLaterVisitsAndFromOutsideReachAnOutdatedCopy() throws Exception {
+        protect("1");
+        leave(ann, "room");
+        drain(first);
+        pass(5);
+        assertAnswer(ann, "sesame", "owner");
+        configure("roomsecret", "changed");
+        leave(ann, "room");
+        pass(200);
+        ban("ben");
+        TestCluster.await(pools.drains().set("cb1", "a", BridgeDrains.Drain.NONE));
+        second.stop();
+
+        assertAnswer(ben, "changed", "forbidden");
+        assertAnswer(ann, "sesame", "not-authorized");
+        assertEquals(second.room.affiliations, first.room.affiliations);
+    }
+
+    @Test
+    void aRestartedInstanceKeepsWhatItHasStored() throws Exception {
+        protect("1");
+        leave(ann, "room");
+        first.stop();
+        Instance restarted = start("a");
+        restarted.room.config.putAll(first.room.config);
+        restarted.room.affiliations.putAll(Map.of("ann", "owner", "eve", "member"));
+
+        assertAnswer(eve, "sesame", "member");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", ""})
+    void aTemporaryRoomEndsWithItsLastParticipant(String persistent) throws Exception {
+        protect(persistent);
+        leave(ann, "room");
+        first.stop();
+
+        assertAnswer(eve, "", "201");
+        assertNull(second.room.config.get("roomsecret"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRoomThatCannotBeRestoredStaysClosedUntilItsInstanceIsBack(boolean isAnswered) throws Exception {
+        protect("1");
+        leave(ann, "room");
+        second.room.refusesRequests = true;
+        second.room.ignoresRequests = !isAnswered;
+        drain(first);
+        pass(5);
+        join(eve, "room");
+        pass(isAnswered ? 3 : 34);
+        assertTrue(received(eve).contains("this room is protected"));
+        assertEquals(List.of("ann"), second.room.joins);
+        assertEquals(Map.of(), second.room.roles);
+
+        TestCluster.await(pools.drains().set("cb1", "a", BridgeDrains.Drain.NONE));
+        cluster.settle();
+        assertAnswer(ben, "sesame", "participant");
+        assertEquals(1, reportOf(first).participants());
+    }
+
+    @Test
+    void aRoomStaysClosedAfterAFailedHandoverUntilItsOwnerDestroysIt() throws Exception {
+        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
+        protect("1");
+        second.room.refusesRequests = true;
+        first.stop();
+        pass(4);
+        assertTrue(received(ann).contains("could not be restored"));
+
+        assertAnswer(eve, "", "this room is protected");
+        ask(eve, "owner", "<destroy/>");
+        assertAnswer(eve, "", "this room is protected");
+        ask(ann, "owner", "<destroy/>");
+        assertAnswer(ann, "", "201");
+    }
+
+    @Test
+    void aRoomWithAnIncompleteRecordStaysClosed() throws Exception {
+        protect("1");
+        configure("roomdesc", "x".repeat(9000));
+        configure("roomname", "x".repeat(9000));
+        leave(ann, "room");
+        first.stop();
+
+        assertAnswer(eve, "", "has not seen all of its settings");
+    }
+
+    private Instance start(String name) throws Exception {
+        Instance instance = new Instance(name, 1);
+        instance.room = new FakeCallProgram(FakeCallProgram.Kind.STANDARD, call("room"), instance.peer::send);
+        pass(4);
+        return instance;
+    }
+
+    private void protect(String persistent) throws Exception {
+        if (!persistent.isEmpty()) {
+            configure("persistentroom", persistent);
+        }
+        configure("roomsecret", "sesame");
+        ban("eve");
+    }
+
+    private void ban(String name) throws Exception {
+        ask(ann, "admin", "<item jid='" + name + "@" + TestCluster.DOMAIN + "' affiliation='outcast'/>");
+    }
+
+    private void configure(String field, String value) throws Exception {
+        ask(ann, "owner", """
+                <x xmlns='jabber:x:data' type='submit'>
+                <field var='FORM_TYPE'><value>http://jabber.org/protocol/muc#roomconfig</value></field>
+                <field var='muc#roomconfig_%s'><value>%s</value></field></x>""".formatted(field, value));
+    }
+
+    private void ask(Peer sender, String namespace, String content) throws Exception {
+        Element query =
+                Element.parse("<query xmlns='" + FakeCallProgram.MUC + "#" + namespace + "'>" + content + "</query>");
+        sender.send(Iq.of(Iq.Type.SET, null, call("room"), "q" + ++requests, query));
+        pass(1);
+    }
+
+    private void assertAnswer(Peer user, String password, String expected) throws Exception {
+        user.inbox.clear();
+        user.send(Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(call("room") + "/" + user.jid.local()),
+                Element.of("x", FakeCallProgram.MUC).child("password", password).build()));
+        pass(6);
+        String answer = received(user);
+        assertTrue(answer.contains(expected), answer);
+    }
+}
