@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
@@ -20,11 +21,13 @@ import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.deploy.simulation.workload.CallHabits;
 import org.trestle.deploy.simulation.workload.History;
 import org.trestle.deploy.simulation.workload.ModelProgram;
 import org.trestle.deploy.simulation.workload.PoolInstanceModel;
 import org.trestle.deploy.simulation.workload.PoolWorkload;
 import org.trestle.deploy.simulation.workload.ProgramHabits;
+import org.trestle.deploy.simulation.workload.RoomServiceModel.NewRooms;
 import org.trestle.deploy.simulation.workload.Workload;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.placement.CallPlacementStore;
@@ -63,6 +66,12 @@ final class PoolScenario {
         /** The users stay in their calls for longer than a placement outlasts its participants. */
         LONG_CALLS,
 
+        /** The rooms stay empty for longer than that. */
+        IDLE_ADDRESSES,
+
+        /** The instance answers pings, but refuses or ignores the joins of new calls. */
+        BROKEN_PROGRAM,
+
         /** All kinds of fault overlap, so that only the recovery is checked. */
         OVERLAPPING_FAULTS
     }
@@ -94,6 +103,7 @@ final class PoolScenario {
 
     private final World world;
     private final ProgramHabits habits;
+    private final CallHabits callHabits;
     private final List<String> injected;
     private final SimCluster cluster;
     private final Faults faults;
@@ -117,7 +127,10 @@ final class PoolScenario {
         commit(tables -> new ReplicatedCallBridgeStore(tables, new SecureRandom()).setPool(PoolWorkload.NAME, true));
         commit(tables ->
                 new ReplicatedCallBridgeStore(tables, new SecureRandom()).setHandover(PoolWorkload.NAME, hasHandover));
-        workload = new PoolWorkload(world, cluster, habits, world.chance(70) ? 3 : 2);
+        // Further kinds of calls would exceed the rate of a slow program.
+        callHabits = isFast() ? CallHabits.any(world) : CallHabits.ONLY_JOINS;
+        injected.add(callHabits.toString());
+        workload = new PoolWorkload(world, cluster, habits, callHabits, world.chance(70) ? 3 : 2);
     }
 
     private void commit(Function<Tables, CompletionStage<?>> change) {
@@ -133,16 +146,25 @@ final class PoolScenario {
     private int run() {
         Patches.enableDefects();
         awaitRest();
+        if (callHabits.storage() != CallHabits.Storage.NONE) {
+            workload.rooms().createRooms();
+        }
         for (int i = 0; i < EPISODES && world.problems().isEmpty(); i++) {
             workload.joinTogether();
             workload.letUsersComeAndGo(true);
             world.timers().advance(CALM);
-            Episode episode = world.any(List.of(Episode.values()));
+            Episode episode = world.any(Stream.of(Episode.values())
+                    .filter(each -> isFast() || each != Episode.BROKEN_PROGRAM)
+                    .toList());
             injected.add(episode.name());
             world.trace(() -> "the episode " + episode + " begins");
             run(episode, world.any(workload.instances()));
             awaitRest();
         }
+        // The rooms and lines must also work after the last episode.
+        workload.letUsersComeAndGo(true);
+        world.timers().advance(Duration.ofSeconds(8));
+        awaitRest();
         return workload.events();
     }
 
@@ -190,6 +212,18 @@ final class PoolScenario {
                 world.timers().advance(Duration.ofSeconds(37));
                 workload.joinTogether();
             }
+            case IDLE_ADDRESSES -> {
+                workload.letUsersComeAndGo(false);
+                workload.leaveAll();
+                world.timers().advance(world.between(35_000, 80_000));
+            }
+            case BROKEN_PROGRAM -> {
+                workload.letUsersComeAndGo(false);
+                awaitRest();
+                victim.rooms().setNewRooms(world.chance(50) ? NewRooms.REFUSED : NewRooms.IGNORED);
+                workload.rooms().beginNewCalls();
+                victim.rooms().setNewRooms(NewRooms.CREATED);
+            }
             case OVERLAPPING_FAULTS -> overlapFaults();
         }
     }
@@ -203,7 +237,7 @@ final class PoolScenario {
     /** @param limit when the instance's calls must have continued or ended; null if the fault cannot be noticed */
     private void fail(PoolInstanceModel victim, Runnable fault, @Nullable Duration limit, boolean areNodesHealthy) {
         workload.letUsersComeAndGo(false);
-        victim.setDisturbed(true);
+        victim.setFailed();
         workload.limitDelay(areNodesHealthy && isFast() ? Duration.ofMillis(500) : null);
         List<PoolWorkload.Stay> stays = staysOn(victim);
         String stream = victim.stream();
@@ -247,6 +281,9 @@ final class PoolScenario {
         setDrain(victim, Drain.KEEPS_CALLS);
         world.timers().advance(world.between(0, 5_000));
         workload.letUsersComeAndGo(false);
+        if (workload.phones().hasCallOn(victim) && !hasPlacement(victim)) {
+            world.fail("DrainRule: " + victim.stream() + " counts as drained during a phone call");
+        }
         workload.leaveAll();
         await("DrainRule: the calls end", Duration.ofSeconds(isFast() ? 6 : 60), () -> !hasPlacement(victim));
         world.timers().advance(habits.perStanza().multipliedBy(20));
@@ -287,7 +324,7 @@ final class PoolScenario {
     }
 
     private void overlapFaults() {
-        workload.instances().forEach(each -> each.setDisturbed(true));
+        workload.instances().forEach(PoolInstanceModel::setFailed);
         world.after(0, 12_000, () -> faults.beginEpisode(Theme.ANYTHING));
         for (int i = 0; i < 5; i++) {
             PoolInstanceModel instance = world.any(workload.instances());

@@ -36,7 +36,7 @@ public final class ModelProgram {
 
     private static final Duration BOOT_TIME = Duration.ofSeconds(2);
 
-    /** What the program does with the stanzas other than requests. */
+    /** What the program does with the stanzas other than queries, such as pings. */
     interface Service {
         void onOnline(Consumer<Stanza> output);
 
@@ -224,7 +224,8 @@ public final class ModelProgram {
                     check(stanza.attribute("to") != null && stanza.attribute("from") != null, child.element());
                     Stanza valid =
                             reader.read(child) instanceof StanzaParseResult.Valid parsed ? parsed.stanza() : null;
-                    boolean isForService = service != null && isOnline && !(valid instanceof Iq iq && iq.isRequest());
+                    boolean isForService =
+                            service != null && isOnline && !(valid instanceof Iq iq && iq.type() == Iq.Type.GET);
                     work(habits.perStanza(), isForService ? () -> service.handle(valid) : () -> answer(stanza));
                 }
             }

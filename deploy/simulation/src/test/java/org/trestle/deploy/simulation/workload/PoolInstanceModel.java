@@ -17,7 +17,10 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 
-/** One instance of a pool: a minimal room service that keeps its calls in memory, and signs what it sends with the name of its stream. */
+/**
+ * One instance of a pool: a minimal room service that keeps its calls in memory, and signs what it sends with the name of its stream.
+ * The addresses of a {@link RoomServiceModel} and a {@link PhoneServiceModel} have their own prefixes.
+ */
 public final class PoolInstanceModel implements ModelProgram.Service {
     static final String SIGNATURE = "urn:trestle:test:signature";
 
@@ -25,6 +28,8 @@ public final class PoolInstanceModel implements ModelProgram.Service {
     private final PoolWorkload workload;
     private final DomainJid domain;
     private final ModelProgram program;
+    private final RoomServiceModel rooms;
+    private final PhoneServiceModel phone;
 
     /** The occupants' addresses, by call and user. They outlast a stream unless the program crashes. */
     private final Map<Jid, Map<Jid, Jid>> calls = new LinkedHashMap<>();
@@ -34,7 +39,9 @@ public final class PoolInstanceModel implements ModelProgram.Service {
     private int streams;
     private int requests;
     private int joins;
+    private int failures;
     private boolean isDisturbed;
+    private boolean hasFailed;
 
     PoolInstanceModel(
             World world,
@@ -42,15 +49,26 @@ public final class PoolInstanceModel implements ModelProgram.Service {
             PoolWorkload workload,
             String name,
             DomainJid domain,
-            ProgramHabits habits) {
+            ProgramHabits habits,
+            Map<Jid, RoomServiceModel.Settings> storage) {
         this.world = world;
         this.workload = workload;
         this.domain = domain;
+        rooms = new RoomServiceModel(storage, stanza -> output.accept(stanza));
+        phone = new PhoneServiceModel(stanza -> output.accept(stanza));
         program = new ModelProgram(world, cluster, name, domain, habits, this);
     }
 
     public ModelProgram program() {
         return program;
+    }
+
+    public RoomServiceModel rooms() {
+        return rooms;
+    }
+
+    PhoneServiceModel phone() {
+        return phone;
     }
 
     public String name() {
@@ -72,7 +90,23 @@ public final class PoolInstanceModel implements ModelProgram.Service {
     /** Records whether the scenario has given the cluster a reason to take this instance's calls away. */
     public void setDisturbed(boolean disturbed) {
         isDisturbed = disturbed;
+        hasFailed &= disturbed;
         openRequests.clear();
+    }
+
+    /** Records a disturbance that is not planned. Unlike a drain, it may end calls and cause refusals. */
+    public void setFailed() {
+        setDisturbed(true);
+        hasFailed = true;
+        failures++;
+    }
+
+    boolean hasFailed() {
+        return hasFailed;
+    }
+
+    int failures() {
+        return failures;
     }
 
     boolean isDisturbed() {
@@ -81,6 +115,8 @@ public final class PoolInstanceModel implements ModelProgram.Service {
 
     public void crash() {
         calls.clear();
+        rooms.crash();
+        phone.crash();
         program.crash();
     }
 
@@ -101,6 +137,17 @@ public final class PoolInstanceModel implements ModelProgram.Service {
 
     @Override
     public void handle(Stanza stanza) {
+        String address = stanza.to().toString();
+        if (address.startsWith(RoomServiceModel.PREFIX)) {
+            rooms.handle(stanza);
+        } else if (address.startsWith(PhoneServiceModel.PREFIX)) {
+            phone.handle(stanza);
+        } else {
+            handleInCall(stanza);
+        }
+    }
+
+    private void handleInCall(Stanza stanza) {
         Jid user = stanza.from();
         Jid call = stanza.to().bare();
         Map<Jid, Jid> occupants = calls.computeIfAbsent(call, first -> new LinkedHashMap<>());

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,23 +108,49 @@ public final class PoolWorkload {
     private final List<PoolInstanceModel> instances = new ArrayList<>();
     private final Map<Stay, Jid> seats = new HashMap<>();
     private final Duration step;
+    private final PoolRoomWorkload rooms;
+    private final PoolPhoneWorkload phones;
     private @Nullable Duration maxDelay;
     private boolean usersComeAndGo;
     private boolean talks = true;
     private int stays;
     private int messages;
 
-    public PoolWorkload(World world, SimCluster cluster, ProgramHabits habits, int instanceCount) {
+    public PoolWorkload(
+            World world, SimCluster cluster, ProgramHabits habits, CallHabits callHabits, int instanceCount) {
         this.world = world;
         domain = DomainJid.of(Component.NAME + "." + cluster.domain());
         step = habits.perStanza().multipliedBy(6).plusMillis(700);
+        Map<Jid, RoomServiceModel.Settings> shared = new HashMap<>();
         for (int i = 1; i <= instanceCount; i++) {
-            instances.add(new PoolInstanceModel(world, cluster, this, "instance" + i, domain, habits));
+            var storage = callHabits.storage() == CallHabits.Storage.SHARED ? shared : new HashMap<>(shared);
+            instances.add(new PoolInstanceModel(world, cluster, this, "instance" + i, domain, habits, storage));
         }
         for (int i = 1; i <= USERS; i++) {
             users.add(new User(cluster, "user" + i));
         }
+        rooms = new PoolRoomWorkload(world, cluster, this);
+        phones = new PoolPhoneWorkload(world, cluster, this, callHabits);
         act();
+    }
+
+    public PoolRoomWorkload rooms() {
+        return rooms;
+    }
+
+    public PoolPhoneWorkload phones() {
+        return phones;
+    }
+
+    /** Returns a test of whether no instance has been in a failure since this call. */
+    BooleanSupplier watchForFailures() {
+        boolean isCalm = instances.stream().noneMatch(PoolInstanceModel::hasFailed);
+        int before = failures();
+        return () -> isCalm && failures() == before;
+    }
+
+    private int failures() {
+        return instances.stream().mapToInt(PoolInstanceModel::failures).sum();
     }
 
     public String address() {
@@ -139,7 +166,9 @@ public final class PoolWorkload {
     }
 
     public boolean areUsersOnline() {
-        return users.stream().allMatch(each -> each.host.term() != null);
+        return users.stream().allMatch(each -> each.host.term() != null)
+                && rooms.areUsersOnline()
+                && phones.isUserOnline();
     }
 
     public void letUsersComeAndGo(boolean on) {
@@ -173,6 +202,8 @@ public final class PoolWorkload {
 
     public void leaveAll() {
         users.forEach(this::leave);
+        rooms.leaveAll();
+        phones.hangUpAll();
     }
 
     private Jid anyCall() {
@@ -216,6 +247,10 @@ public final class PoolWorkload {
         present().forEach(this::checkDelay);
         if (!talks) {
             return;
+        }
+        if (usersComeAndGo) {
+            rooms.act();
+            phones.act();
         }
         User user = world.any(users);
         Stay stay = user.stay;
@@ -358,11 +393,15 @@ public final class PoolWorkload {
                 .filter(each -> !each.openRequests().isEmpty())
                 .map(each -> "AskerRule: " + each.stream() + " has no answer for " + each.openRequests())
                 .findFirst()
+                .or(rooms::disagreement)
+                .or(phones::disagreement)
                 .orElse("");
     }
 
     /** Begins a new period, in which every instance is expected to work. */
     public void settle() {
+        rooms.settle();
+        phones.settle();
         instances.forEach(each -> each.setDisturbed(false));
         for (User user : users) {
             if (user.stay != null && !user.stay.isPresent()) {
