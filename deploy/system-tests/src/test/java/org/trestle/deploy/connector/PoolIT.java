@@ -43,6 +43,8 @@ import org.trestle.deploy.support.Namespaces;
 import org.trestle.deploy.support.ProcessCluster;
 import org.trestle.deploy.support.Programs;
 import org.trestle.deploy.support.TestResources;
+import org.trestle.deploy.support.client.RawClient;
+import org.trestle.deploy.support.client.TestClient;
 
 /**
  * Runs pools of three instances, each of which shares its machine with a connector and a node. The nodes have the shipped Java options
@@ -56,6 +58,9 @@ import org.trestle.deploy.support.TestResources;
 final class PoolIT {
     private static final String ROOMS = "rooms";
     private static final String GUESTS = "guests";
+    private static final String PHONES = "phones";
+    private static final String KEPT_ROOMS = "kept";
+    private static final String PASSWORD = "a password that is good";
     private static final int CALLS = 200;
 
     /** The 1,000 sessions share fewer accounts, because each account costs a key derivation. */
@@ -90,7 +95,7 @@ final class PoolIT {
                 ProcessCluster.of(5222, network::address, network::wrapper).withDefaultTimeouts());
         cluster.nodes().forEach(node -> node.java("-Xmx512m"));
         cluster.form();
-        for (String bridge : List.of(ROOMS, GUESTS)) {
+        for (String bridge : List.of(ROOMS, GUESTS, PHONES, KEPT_ROOMS)) {
             secrets.put(bridge, cluster.addBridge(bridge));
             callBridge("handover", bridge, "on");
             callBridge("pool", bridge, "on");
@@ -134,9 +139,92 @@ final class PoolIT {
         }
     }
 
-    /** This test comes last, because it leaves a machine without power. */
     @Test
     @Order(2)
+    void persistentRoomsKeepTheirPasswordsAndBansWhileEmptyAndThroughADrainAndAFailure(@TempDir Path directory)
+            throws Exception {
+        try (TestResources programs = new TestResources()) {
+            List<ProsodyBridge> services = new ArrayList<>();
+            for (Machine machine : machines) {
+                ProsodyBridge service = programs.add(new ProsodyBridge(
+                        directory.resolve(machine.name),
+                        machine.connector,
+                        addressOf(KEPT_ROOMS),
+                        secrets.get(KEPT_ROOMS)));
+                service.connect(network.address(machine.number), text -> {});
+                services.add(service);
+                machine.awaitState(KEPT_ROOMS, "active");
+            }
+            ProtectedRooms rooms = new ProtectedRooms(
+                    programs.add(logIn(1, "ann")), programs.add(logIn(2, "ben")), programs.add(logIn(3, "eve")));
+            rooms.create(addressOf(KEPT_ROOMS), 6);
+            machines.forEach(each -> each.awaitState(KEPT_ROOMS, "active .*\\(calls: 2,"));
+            rooms.leave();
+            machines.forEach(each -> each.awaitState(KEPT_ROOMS, "active .*\\(calls: 0,"));
+            rooms.verify();
+
+            callBridge("drain", KEPT_ROOMS, machines.get(0).name, "--wait", "60s");
+            rooms.verify();
+
+            // The drained instance still has its rooms, with the former password.
+            rooms.changePassword();
+            callBridge("undrain", KEPT_ROOMS, machines.get(0).name);
+            for (int i = 1; i < machines.size(); i++) {
+                services.get(i).close();
+                machines.get(i).awaitState(KEPT_ROOMS, "disconnected");
+            }
+            rooms.verify();
+        }
+    }
+
+    @Test
+    @Order(3)
+    void jingleCallsStayOnTheirInstanceAndADrainWaitsForThem() throws Exception {
+        try (TestResources programs = new TestResources()) {
+            cluster.addUser("cy", PASSWORD);
+            RawClient user = programs.add(RawClient.tls(cluster.node(2), network.address(254)));
+            user.login(ProcessCluster.DOMAIN, "cy", PASSWORD);
+            List<JingleGateway> gateways = new ArrayList<>();
+            for (Machine machine : machines) {
+                InetSocketAddress connector =
+                        new InetSocketAddress(network.address(machine.number), machine.connector.componentPort());
+                gateways.add(programs.add(new JingleGateway(connector, addressOf(PHONES), secrets.get(PHONES))));
+                machine.awaitState(PHONES, "active");
+            }
+            List<String> lines = IntStream.range(0, 12)
+                    .mapToObj(i -> i + "@" + addressOf(PHONES) + "/line")
+                    .toList();
+            for (String line : lines.subList(0, 6)) {
+                gateways.get(0).call(user, line);
+            }
+            JingleGateway.request(user, "session-accept", lines.subList(0, 6));
+            JingleGateway.request(user, "session-initiate", lines.subList(6, 12));
+            user.write("<presence to='" + lines.get(6) + "'/>");
+
+            Machine drained = machines.get(0);
+            CompletableFuture<String> drain =
+                    inBackground(() -> callBridge("drain", PHONES, drained.name, "--wait", "60s"));
+            drained.awaitState(PHONES, "draining");
+            JingleGateway.request(user, "transport-info", lines);
+            assertFalse(drain.isDone(), "the drain has not waited for the running calls");
+            user.write("<presence type='unavailable' to='" + lines.get(6) + "'/>");
+            JingleGateway.request(user, "session-terminate", lines);
+            assertTrue(drain.get().contains("has no calls"), drain::join);
+
+            JingleGateway.request(user, "session-initiate", lines);
+            assertEquals(Set.of(), gateways.get(0).lines());
+            JingleGateway.request(user, "session-terminate", lines);
+        }
+    }
+
+    private TestClient logIn(int node, String user) throws Exception {
+        cluster.addUser(user, PASSWORD);
+        return TestClient.login(cluster.node(node), user, PASSWORD, "desk");
+    }
+
+    /** This test comes last, because it leaves a machine without power. */
+    @Test
+    @Order(4)
     void callsSurviveTheRestartOfEveryInstanceAMoveAndALossOfPower(@TempDir Path directory) throws Exception {
         for (Machine machine : machines) {
             machine.startRoomService(directory);
@@ -288,7 +376,8 @@ final class PoolIT {
 
         Machine(int number) throws IOException {
             this.number = number;
-            connector = closing.add(new ConnectorProcess(cluster.node(number), "connector" + number, ROOMS, GUESTS));
+            connector = closing.add(new ConnectorProcess(
+                    cluster.node(number), "connector" + number, ROOMS, GUESTS, PHONES, KEPT_ROOMS));
             connector.configure("listen = [\"127.0.0.1\", \"" + network.address(number) + "\"]");
             connector.start(network.wrapper(number));
             name = connector.instance();

@@ -66,7 +66,11 @@ final class ProsodyBridge implements AutoCloseable {
         inBackground(() -> {
             try (Socket cluster = logIn(host, connector.componentPort(), domain);
                     Socket rooms = logIn(LOOPBACK, port, ProcessCluster.DOMAIN)) {
-                inBackground(() -> rooms.getInputStream().transferTo(cluster.getOutputStream()));
+                inBackground(() -> {
+                    try (cluster) {
+                        rooms.getInputStream().transferTo(cluster.getOutputStream());
+                    }
+                });
                 byte[] buffer = new byte[8192];
                 for (int length; (length = cluster.getInputStream().read(buffer)) >= 0; ) {
                     observer.accept(new String(buffer, 0, length, UTF_8));
