@@ -135,6 +135,7 @@ final class RoutingAndSessionWiring {
     private final Pools pools;
     private final CallPlacer placer;
     private final HomeAssigner homes;
+    private final OutlierDetector outliers;
     private final PoolMaintainer poolMaintainer;
     private final PoolAdmission poolAdmission;
     private final EndpointContext context;
@@ -214,7 +215,7 @@ final class RoutingAndSessionWiring {
         handover = new BridgeHandover(pools, endpoints, names::hasHandover, timers, dependencies.registry());
         placer = new CallPlacer(pools, dependencies.registry());
         homes = new HomeAssigner(pools, placer, handover, priorities);
-        OutlierDetector outliers = new OutlierDetector(pools, handover, priorities, dependencies.registry());
+        outliers = new OutlierDetector(pools, handover, priorities, dependencies.registry());
         PoolRouter poolRouter = new PoolRouter(pools, homes, outliers, handover, endpoints);
         features.iqResponses(
                 GuestReadmitter.ID_PREFIX,
@@ -634,6 +635,7 @@ final class RoutingAndSessionWiring {
         handover.close();
         placer.close();
         homes.close();
+        outliers.close();
         features.close(nodeStopping);
         guests.close();
         guestSessions.close();

@@ -214,8 +214,12 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
-            CompletionStage<?> recorded = hasLease ? components.poolRouter().onSent(addressed, sessionId) : null;
-            order.receive(hasLease ? components.poolRouter().tagged(addressed, sessionId) : addressed, this, recorded);
+            if (hasLease) {
+                Stanza tagged = components.poolRouter().tagged(addressed, sessionId);
+                order.receive(tagged, this, components.poolRouter().onSent(tagged, sessionId, !order.hasWaitingStanzas()));
+            } else {
+                order.receive(addressed, this);
+            }
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -288,6 +289,11 @@ public final class BridgeHandover implements AutoCloseable {
     public boolean hasBegun(Jid call) {
         CallRecord record = records.find(call);
         return record != null && record.hasBegun();
+    }
+
+    /** Reports each call whose record has changed, on the thread that applies the log. */
+    public ListenerRegistration onRecordChanged(Consumer<Jid> listener) {
+        return records.onChanged(listener);
     }
 
     /** Returns whether an address is known as a room with an owner. */

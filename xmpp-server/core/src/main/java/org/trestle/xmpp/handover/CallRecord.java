@@ -219,6 +219,12 @@ final class CallRecord {
             seat.instance = at;
             seat.isLocal = isLocal;
             seat.password = password.length() > MAX_PASSWORD_CHARS ? "" : password;
+        } else if (seat.password.isEmpty() && !password.isEmpty() && password.length() <= MAX_PASSWORD_CHARS) {
+            // Another node has recorded the confirmation first.
+            seat.password = password;
+            if (!settings.outlastsCalls && participants().size() == 1 && settings.isOwner(user)) {
+                settings.joinPassword = password;
+            }
         }
     }
 
@@ -304,7 +310,7 @@ final class CallRecord {
         if (isFirst || status.isNewRoom()) {
             setKeeper(at);
         }
-        if (!settings.joinPassword.equals(seat.password)) {
+        if (seat.hasKnownJoin() && !settings.joinPassword.equals(seat.password)) {
             settings.joinPassword = "";
         }
         if (!status.role().isEmpty()) {

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.handover;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -81,6 +83,49 @@ public final class CallRecorder {
         }
     }
 
+    /**
+     * Records a Jingle session before its first request is routed, so that every node recognizes the answer. Returns null if there is
+     * nothing to wait for.
+     */
+    public @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {
+        CompletableFuture<?> committed = directSessions.onInitiation(request, address, peer, session);
+        return committed == null ? null : committed.thenCompose(done -> appliedAtBridge(address.domain()));
+    }
+
+    /** Completes when the nodes at which a bridge's stanzas can arrive have applied what this one has. It never fails. */
+    private CompletionStage<Void> appliedAtBridge(String domain) {
+        Cluster cluster = instances.pools().cluster();
+        return cluster.tables()
+                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream().anyMatch(each -> each.node().equals(node)))
+                .exceptionally(unavailable -> null);
+    }
+
+    /** Records an accepted change of the settings before its sender learns of it. Returns null for any other stanza. */
+    public @Nullable CompletionStage<?> recordResult(Stanza stanza, String session) {
+        Jid call = stanza.from();
+        Jid user = stanza.to();
+        if (!(stanza instanceof Iq iq && iq.type() == Iq.Type.RESULT) || call == null || user == null || call.resource() != null) {
+            return null;
+        }
+        CallRecord known = records.findWithoutSeats(call);
+        return known != null && known.isPending(user, iq.id()) ? onResponse(iq.id(), true, call, user, session) : null;
+    }
+
+    /** Returns whether an instance's error may answer a join or the beginning of a Jingle session. */
+    public boolean mayRefuseCall(Stanza error) {
+        return error instanceof Presence
+                || records.findDirectSessions(Objects.requireNonNull(error.from()).bare(), Objects.requireNonNull(error.to())).stream()
+                        .anyMatch(each -> each.isJingle() && each.requestId().equals(error.id()));
+    }
+
+    /** Notes an error that has arrived at another node, behind this node's record of the join that it answers. */
+    public void onForwarded(Stanza error, String session) {
+        if (error instanceof Presence presence) {
+            Jid from = Objects.requireNonNull(error.from());
+            onPresence(presence, from, Objects.requireNonNull(error.to()), instances.idAt(from, session));
+        }
+    }
+
     /** Notes a stanza that the server has refused. The directed presence of a join would otherwise count as a participant. */
     void onRefused(Stanza stanza) {
         Jid to = stanza.to();
@@ -97,7 +142,7 @@ public final class CallRecorder {
 
     /**
      * Records a request that may change a call's settings. The sender's node waits for the result before it sends the request, so that the
-     * loss of the bridge's node cannot hide the change. The result is the error for a request that could not be recorded: the bridge may
+     * loss of the bridge's node cannot hide the change, and the node that gets the answer knows the request. The result is the error for a request that could not be recorded: the bridge may
      * accept senders whom the cluster does not know as moderators. Returns null if there is nothing to record.
      */
     public @Nullable CompletionStage<Optional<StanzaError>> recordRequest(Iq request, Jid sender) {
@@ -113,6 +158,7 @@ public final class CallRecorder {
         boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
         return isFree || admits(sender)
                 ? record(request, call, sender)
+.thenCompose(isRecorded -> appliedAtBridge(call.domain()).thenApply(applied -> isRecorded))
                         .thenApply(isRecorded -> isRecorded ? Optional.empty() : Optional.of(CALL_IS_FULL))
                 : CompletableFuture.completedFuture(Optional.of(SENDER_IS_LIMITED));
     }

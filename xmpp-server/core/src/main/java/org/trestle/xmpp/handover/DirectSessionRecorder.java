@@ -54,9 +54,18 @@ final class DirectSessionRecorder {
                         peer,
                         each -> !each.requestId().isEmpty() && each.requestId().equals(stanza.id()),
                         !stanza.isError());
-            case EXCHANGE, JINGLE_INITIATION -> onActivity(stanza, address, peer, session);
+            case EXCHANGE -> onActivity(stanza, address, peer, session);
             default -> null;
         };
+    }
+
+    /** Records a Jingle session that is about to be offered. Returns null if it has been recorded, or needs no record. */
+    @Nullable
+    CompletableFuture<?> onInitiation(Stanza request, Jid address, Jid peer, String session) {
+        String sid = Objects.toString(Objects.requireNonNull(AddressUse.jingleOf(request)).attribute("sid"), "");
+        String at = instances.idAt(address, session);
+        boolean isKnown = records.findDirectSessions(address.bare(), peer).stream().anyMatch(each -> each.sid().equals(sid) && each.instance().equals(at));
+        return isKnown || sid.isEmpty() ? null : open(sid, Objects.toString(request.id(), ""), address, peer, session);
     }
 
     private @Nullable CompletableFuture<?> onActivity(Stanza stanza, Jid address, Jid peer, String session) {
@@ -65,7 +74,7 @@ final class DirectSessionRecorder {
         return switch (jingle == null ? "" : Objects.toString(jingle.attribute("action"), "")) {
             case "session-terminate" ->
                 change(address.bare(), peer, each -> each.sid().equals(sid), false);
-            case "", "session-initiate", "session-accept" ->
+            case "", "session-accept" ->
                 open(sid, Objects.toString(stanza.id(), ""), address, peer, session);
             default -> null;
         };

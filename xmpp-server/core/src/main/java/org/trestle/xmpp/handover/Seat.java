@@ -79,6 +79,11 @@ final class Seat {
         return hasRejoined && isAwaitedBy(successor);
     }
 
+    /** Returns whether the join, and thus its password, was recorded before its confirmation. */
+    boolean hasKnownJoin() {
+        return state == State.JOINING && !instance.isEmpty();
+    }
+
     boolean isModerator() {
         return role.equals("moderator") || Muc.rank(affiliation) > 0;
     }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -21,6 +22,7 @@ import org.trestle.xmpp.handover.AddressUse;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.placement.AddressHome.Standing;
+import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.InstanceHealthStore.CallKind;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.placement.Pools;
@@ -31,7 +33,7 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
  * the call's home. An error that blames the caller says nothing about the instance, and a stranger's failure only redirects its own retry.
  * Thread-safe.
  */
-public final class OutlierDetector {
+public final class OutlierDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OutlierDetector.class);
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
@@ -46,6 +48,7 @@ public final class OutlierDetector {
     private final BridgeHandover handover;
     private final JidPriorityClassifier priorities;
     private final BackgroundTaskHealth health;
+    private final ListenerRegistration subscription;
 
     /** The latest unanswered attempt to begin each call. */
     private final Map<Jid, Attempt> attempts = new ConcurrentHashMap<>();
@@ -56,6 +59,18 @@ public final class OutlierDetector {
         this.handover = handover;
         this.priorities = priorities;
         this.health = new BackgroundTaskHealth("call-outcomes", registry);
+        subscription = handover.onRecordChanged(this::onRecordChanged);
+    }
+
+    /** An acceptance that has arrived at another node shows in the record. A refusal comes from the {@link RefusalForwarder}. */
+    private void onRecordChanged(Jid call) {
+        Attempt attempt = attempts.get(call);
+        if (attempt != null && handover.hasBegun(call) && attempts.remove(call, attempt)) {
+            CallPlacement placement = pools.placements().find(call);
+            if (placement != null && placement.session().equals(attempt.session)) {
+                pools.timers().after(Duration.ZERO, () -> onAnswered(attempt, true));
+            }
+        }
     }
 
     /** Notes a stanza that an instance's connection has accepted. */
@@ -78,7 +93,6 @@ public final class OutlierDetector {
                 (known, next) ->
                         known.session.equals(session) && !isOlderThan(ANSWER_TIMEOUT, known) ? known : next))) {
             pools.timers().after(ANSWER_TIMEOUT, () -> {
-                // The answer may have arrived at another node.
                 if (attempt.equals(attempts.get(call)) && pools.cluster().serving() && !handover.hasBegun(call)) {
                     onFailure(attempt, true);
                 }
@@ -109,18 +123,19 @@ public final class OutlierDetector {
             return onFailure(attempt, false)
                     .thenCompose(recorded -> pools.cluster().tables().awaitAppliedEverywhere());
         }
-        if (!stanza.isError()) {
-            health.watch(pools.health().recordSuccess(session, attempt.kind));
-        }
-        PoolInstance instance = pools.instanceOf(session);
-        if (instance != null) {
-            health.watch(pools.homes()
-                    .updateIfOn(
-                            call,
-                            instance.name(),
-                            home -> home.hasFailed() ? home.on(instance.name(), home.standing(), home.used()) : home));
-        }
+        onAnswered(attempt, !stanza.isError());
         return null;
+    }
+
+    private void onAnswered(Attempt attempt, boolean isAccepted) {
+        if (isAccepted) {
+            health.watch(pools.health().recordSuccess(attempt.session, attempt.kind));
+        }
+        PoolInstance instance = pools.instanceOf(attempt.session);
+        if (instance != null) {
+            health.watch(pools.homes().updateIfOn(attempt.call, instance.name(),
+                    home -> home.hasFailed() ? home.on(instance.name(), home.standing(), home.used()) : home));
+        }
     }
 
     private static boolean answers(Stanza stanza, Attempt attempt) {
@@ -208,5 +223,10 @@ public final class OutlierDetector {
             String domain = ConnectorSessions.domainOf(session);
             return isResponsible.test(domain) && !pools.isLeased(domain, session);
         }));
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
     }
 }

@@ -40,10 +40,12 @@ public final class PoolRouter {
     private final OutlierDetector outliers;
     private final BridgeHandover handover;
     private final FormerOwnerFilter formerOwners;
+    private final RefusalForwarder refusals;
 
     public PoolRouter(
             Pools pools, HomeAssigner homes, OutlierDetector outliers, BridgeHandover handover, Endpoints endpoints) {
         this.formerOwners = new FormerOwnerFilter(pools, endpoints);
+        this.refusals = new RefusalForwarder(pools, handover.recorder(), outliers);
         this.pools = pools;
         this.homes = homes;
         this.outliers = outliers;
@@ -208,6 +210,12 @@ public final class PoolRouter {
         if (restoration != null) {
             return new PoolDecision.Wait(restoration);
         }
+        CompletionStage<?> initiation = use == AddressUse.JINGLE_INITIATION && stanza.from() != null
+                ? recordInitiation(stanza, Objects.requireNonNull(stanza.to()), stanza.from(), session)
+                : null;
+        if (initiation != null) {
+            return new PoolDecision.Wait(initiation);
+        }
         return use == AddressUse.JOIN ? afterAdmission(stanza, session) : new PoolDecision.Send(session);
     }
 
@@ -230,14 +238,33 @@ public final class PoolRouter {
         }
     }
 
-    /** Notes a stanza from a connector's session. Returns the commit that must precede its routing, or null. */
-    public @Nullable CompletionStage<?> onSent(Stanza stanza, String session) {
+    /**
+     * Notes a stanza from a connector's session. Returns the commit that must precede its routing, or null.
+     *
+     * @param isNext whether all earlier stanzas of the connection have been routed
+     */
+    public @Nullable CompletionStage<?> onSent(Stanza stanza, String session, boolean isNext) {
         Jid from = stanza.from();
         if (from == null || from.local() == null || !pools.hasHomes(from.domain())) {
             return null;
         }
         CompletionStage<?> failure = outliers.onSent(stanza, from.bare(), session);
-        return failure != null ? failure : homes.claim(stanza, from.bare(), session);
+        CompletionStage<?> refusal = failure != null ? failure : refusals.forward(stanza, session);
+        if (refusal != null) {
+            return refusal;
+        }
+        CompletionStage<?> claim = homes.claim(stanza, from.bare(), session);
+        if (AddressUse.of(stanza) != AddressUse.JINGLE_INITIATION) {
+            return claim == null && isNext ? handover.recorder().recordResult(stanza, session) : claim;
+        }
+        return claim == null ? recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session)
+                : claim.thenCompose(claimed -> Objects.requireNonNullElse(
+                        recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session), CompletableFuture.completedFuture(null)));
+    }
+
+    private @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {
+        CallPlacement placement = pools.placements().find(address);
+        return placement != null && placement.session().equals(session) ? handover.recorder().recordInitiation(request, address, peer, session) : null;
     }
 
     /** Returns an instance's stanza as it is routed; see {@link RequestTags}. */

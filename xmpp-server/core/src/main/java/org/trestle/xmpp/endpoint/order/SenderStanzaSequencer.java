@@ -23,7 +23,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 
 /**
  * Keeps the stanzas of one incoming stream in order (RFC 6120 10.1), whichever {@link StanzaPath} they take. A stanza
- * waits in six cases:
+ * waits in seven cases:
  *
  * <ol>
  *   <li>An earlier change of its sender has not finished. A change has finished when every stage has completed for
@@ -35,6 +35,7 @@ import org.trestle.xmpp.endpoint.admission.CommitAdmission;
  *   <li>It needs a commit, and the stream awaits its turn in the {@link CommitAdmission}.
  *   <li>It is not a query, and neither the standby has accepted it, nor may the log accept it.
  *   <li>The sender has continued from another connection, and its acknowledged stanzas that still wait are being fetched.
+ *   <li>Its endpoint has named a prerequisite, such as the commit that gives a pool's address its instance.
  * </ol>
  *
  * <p>Consecutive messages on one path therefore never wait for each other. The {@link Scope} decides which later stanzas
