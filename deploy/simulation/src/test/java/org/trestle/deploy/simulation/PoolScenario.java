@@ -153,6 +153,9 @@ final class PoolScenario {
             workload.joinTogether();
             workload.letUsersComeAndGo(true);
             world.timers().advance(CALM);
+            if (i == 0) {
+                checkThatNoInstanceIsBlamed();
+            }
             Episode episode = world.any(Stream.of(Episode.values())
                     .filter(each -> isFast() || each != Episode.BROKEN_PROGRAM)
                     .toList());
@@ -345,10 +348,24 @@ final class PoolScenario {
         world.timers().advance(Duration.ofSeconds(28));
     }
 
-    private boolean areInstancesActive() {
+    /** Before the first episode, only wrong passwords and bans have caused refusals. */
+    private void checkThatNoInstanceIsBlamed() {
+        Pools pools = pools();
+        for (PoolInstance instance : pools.instances(workload.address())) {
+            if (workload.rooms().visitors().anyMatch(each -> pools.health().hasFailed(instance.session(), each))) {
+                world.fail("OutlierRule: a correct refusal counts against " + instance.name());
+            }
+        }
+    }
+
+    private Pools pools() {
         SimNode node = cluster.nodes().get(0);
-        Pools pools = new Pools(
+        return new Pools(
                 node.member(), new ConnectorLeases(node.member(), world.timers()), domain -> true, world.timers());
+    }
+
+    private boolean areInstancesActive() {
+        Pools pools = pools();
         return workload.instances().stream().allMatch(PoolInstanceModel::isWorking)
                 && pools.instances(workload.address()).stream()
                                 .filter(PoolInstance::isReady)

@@ -140,14 +140,22 @@ public enum Defect {
     NO_LEASE_FENCE("SuccessionRule"),
     /** The requests that a replaced instance has not answered get no error. Only that scenario finds this too. */
     NO_LEASE_ERRORS("AnsweredRequestRule"),
-    /** Of two nodes that place a call at once, both succeed. Only the scenario with a pool finds this, and the next three. */
+    /** Of two nodes that place a call at once, both succeed. Only the scenario with a pool finds this, and the others with this prefix. */
     POOL_PLACES_TWICE("OneInstanceRule"),
     /** A placement ends although its call has participants. */
-    POOL_FORGETS_CALLS("OneInstanceRule|DeliveryRule"),
+    POOL_FORGETS_CALLS("OneInstanceRule|DeliveryRule|DrainRule|ContinuityRule"),
     /** An instance can speak for a call that it has lost. */
     POOL_NOT_FENCED("FenceRule|ContinuityRule|IsolationRule"),
     /** An answer goes to any instance. */
     POOL_FORGETS_ASKER("AskerRule"),
+    /** An address does not belong to the instance that calls from it. */
+    POOL_IGNORES_OUTGOING_CALLS("HomeRule"),
+    /** An empty room moves without its settings. */
+    POOL_OPENS_UNPROTECTED("ProtectionRule"),
+    /** Only the load decides where a new call goes. */
+    POOL_IGNORES_FAILURES("OutlierRule"),
+    /** Every error counts against the instance. */
+    POOL_BLAMES_WRONG_PASSWORDS("OutlierRule"),
     /** A standby replaces the active instance without a sign of life. Only the scenario with modeled programs finds this. */
     STANDBY_NOT_CHECKED("HarmlessStandbyRule|ServiceTimeRule"),
     /** The messages that a hung program has not read are not returned. Only the scenario with modeled programs finds this. */

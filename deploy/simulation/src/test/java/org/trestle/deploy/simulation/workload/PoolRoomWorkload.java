@@ -62,6 +62,10 @@ public final class PoolRoomWorkload {
         banned = visitors.get(2);
     }
 
+    public Stream<Jid> visitors() {
+        return visitors.stream().map(PoolCaller::address);
+    }
+
     boolean areUsersOnline() {
         return visitors.stream().allMatch(PoolCaller::isOnline);
     }
