@@ -216,7 +216,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.next();
             if (hasLease) {
                 Stanza tagged = components.poolRouter().tagged(addressed, sessionId);
-                order.receive(tagged, this, components.poolRouter().onSent(tagged, sessionId, !order.hasWaitingStanzas()));
+                order.receive(
+                        tagged, this, components.poolRouter().onSent(tagged, sessionId, !order.hasWaitingStanzas()));
             } else {
                 order.receive(addressed, this);
             }

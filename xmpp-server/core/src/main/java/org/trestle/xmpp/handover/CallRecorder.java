@@ -96,7 +96,8 @@ public final class CallRecorder {
     private CompletionStage<Void> appliedAtBridge(String domain) {
         Cluster cluster = instances.pools().cluster();
         return cluster.tables()
-                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream().anyMatch(each -> each.node().equals(node)))
+                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream()
+                        .anyMatch(each -> each.node().equals(node)))
                 .exceptionally(unavailable -> null);
     }
 
@@ -104,7 +105,10 @@ public final class CallRecorder {
     public @Nullable CompletionStage<?> recordResult(Stanza stanza, String session) {
         Jid call = stanza.from();
         Jid user = stanza.to();
-        if (!(stanza instanceof Iq iq && iq.type() == Iq.Type.RESULT) || call == null || user == null || call.resource() != null) {
+        if (!(stanza instanceof Iq iq && iq.type() == Iq.Type.RESULT)
+                || call == null
+                || user == null
+                || call.resource() != null) {
             return null;
         }
         CallRecord known = records.findWithoutSeats(call);
@@ -114,7 +118,10 @@ public final class CallRecorder {
     /** Returns whether an instance's error may answer a join or the beginning of a Jingle session. */
     public boolean mayRefuseCall(Stanza error) {
         return error instanceof Presence
-                || records.findDirectSessions(Objects.requireNonNull(error.from()).bare(), Objects.requireNonNull(error.to())).stream()
+                || records
+                        .findDirectSessions(
+                                Objects.requireNonNull(error.from()).bare(), Objects.requireNonNull(error.to()))
+                        .stream()
                         .anyMatch(each -> each.isJingle() && each.requestId().equals(error.id()));
     }
 
@@ -158,7 +165,8 @@ public final class CallRecorder {
         boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
         return isFree || admits(sender)
                 ? record(request, call, sender)
-.thenCompose(isRecorded -> appliedAtBridge(call.domain()).thenApply(applied -> isRecorded))
+                        .thenCompose(
+                                isRecorded -> appliedAtBridge(call.domain()).thenApply(applied -> isRecorded))
                         .thenApply(isRecorded -> isRecorded ? Optional.empty() : Optional.of(CALL_IS_FULL))
                 : CompletableFuture.completedFuture(Optional.of(SENDER_IS_LIMITED));
     }

@@ -101,7 +101,9 @@ final class CallSettings {
         return isCreationSeen
                 || isPersistent()
                 || (isProtected()
-                        && (password().isEmpty() || !first.hasKnownJoin() || password().equals(first.password))
+                        && (password().isEmpty()
+                                || !first.hasKnownJoin()
+                                || password().equals(first.password))
                         && !"outcast".equals(affiliations.get(first.user.bare().toString()))
                         && (!status.affiliation().equals("owner") || isOwner(first.user)));
     }

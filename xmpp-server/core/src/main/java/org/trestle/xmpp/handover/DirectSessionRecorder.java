@@ -62,9 +62,11 @@ final class DirectSessionRecorder {
     /** Records a Jingle session that is about to be offered. Returns null if it has been recorded, or needs no record. */
     @Nullable
     CompletableFuture<?> onInitiation(Stanza request, Jid address, Jid peer, String session) {
-        String sid = Objects.toString(Objects.requireNonNull(AddressUse.jingleOf(request)).attribute("sid"), "");
+        String sid = Objects.toString(
+                Objects.requireNonNull(AddressUse.jingleOf(request)).attribute("sid"), "");
         String at = instances.idAt(address, session);
-        boolean isKnown = records.findDirectSessions(address.bare(), peer).stream().anyMatch(each -> each.sid().equals(sid) && each.instance().equals(at));
+        boolean isKnown = records.findDirectSessions(address.bare(), peer).stream()
+                .anyMatch(each -> each.sid().equals(sid) && each.instance().equals(at));
         return isKnown || sid.isEmpty() ? null : open(sid, Objects.toString(request.id(), ""), address, peer, session);
     }
 
@@ -74,8 +76,7 @@ final class DirectSessionRecorder {
         return switch (jingle == null ? "" : Objects.toString(jingle.attribute("action"), "")) {
             case "session-terminate" ->
                 change(address.bare(), peer, each -> each.sid().equals(sid), false);
-            case "", "session-accept" ->
-                open(sid, Objects.toString(stanza.id(), ""), address, peer, session);
+            case "", "session-accept" -> open(sid, Objects.toString(stanza.id(), ""), address, peer, session);
             default -> null;
         };
     }

@@ -133,8 +133,11 @@ public final class OutlierDetector implements AutoCloseable {
         }
         PoolInstance instance = pools.instanceOf(attempt.session);
         if (instance != null) {
-            health.watch(pools.homes().updateIfOn(attempt.call, instance.name(),
-                    home -> home.hasFailed() ? home.on(instance.name(), home.standing(), home.used()) : home));
+            health.watch(pools.homes()
+                    .updateIfOn(
+                            attempt.call,
+                            instance.name(),
+                            home -> home.hasFailed() ? home.on(instance.name(), home.standing(), home.used()) : home));
         }
     }
 

@@ -257,14 +257,18 @@ public final class PoolRouter {
         if (AddressUse.of(stanza) != AddressUse.JINGLE_INITIATION) {
             return claim == null && isNext ? handover.recorder().recordResult(stanza, session) : claim;
         }
-        return claim == null ? recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session)
+        return claim == null
+                ? recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session)
                 : claim.thenCompose(claimed -> Objects.requireNonNullElse(
-                        recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session), CompletableFuture.completedFuture(null)));
+                        recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session),
+                        CompletableFuture.completedFuture(null)));
     }
 
     private @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {
         CallPlacement placement = pools.placements().find(address);
-        return placement != null && placement.session().equals(session) ? handover.recorder().recordInitiation(request, address, peer, session) : null;
+        return placement != null && placement.session().equals(session)
+                ? handover.recorder().recordInitiation(request, address, peer, session)
+                : null;
     }
 
     /** Returns an instance's stanza as it is routed; see {@link RequestTags}. */

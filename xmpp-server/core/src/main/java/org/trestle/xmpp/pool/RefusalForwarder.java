@@ -49,7 +49,10 @@ final class RefusalForwarder {
         String session = StanzaCodec.text(in);
         Stanza refusal = StanzaCodec.read(in);
         recorder.onForwarded(refusal, session);
-        CompletionStage<?> recorded = outliers.onSent(refusal, Objects.requireNonNull(refusal.from()).bare(), session);
-        return recorded == null ? CompletableFuture.completedFuture(new byte[0]) : recorded.thenApply(done -> new byte[0]);
+        CompletionStage<?> recorded =
+                outliers.onSent(refusal, Objects.requireNonNull(refusal.from()).bare(), session);
+        return recorded == null
+                ? CompletableFuture.completedFuture(new byte[0])
+                : recorded.thenApply(done -> new byte[0]);
     }
 }
