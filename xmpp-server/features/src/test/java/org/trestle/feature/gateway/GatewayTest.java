@@ -324,6 +324,34 @@ final class GatewayTest extends ArchiveFixture {
     @Test
     @Tag("slow")
     @Tag("selection")
+    void anotherServerGetsAStanzaOnceThatAGatewayResendsWithItsNumber() throws Exception {
+        try (FederatedNetwork network = new FederatedNetwork()) {
+            FederatedNetwork.Site home = network.site(
+                    TestCluster.DOMAIN, 3, new CertificateSpec("CN=" + TestCluster.DOMAIN, TestCluster.DOMAIN, SMS));
+            GatewayStore store = home.cluster.node(0).callBridges.gateways();
+            await(store.add("sms", Secret.of("secret-of-sms")));
+            await(store.update("sms", old -> old.withFederation(true)));
+            try (Wire ben = network.site("b.test", 1).available(0, "ben")) {
+                String stanzas =
+                        "<iq type='set' id='s'><sequence xmlns='urn:trestle:sequence:0' name='only' count='0'/></iq>";
+                for (int node = 0; node < 2; node++) {
+                    stanzas += FederationTest.chat("ben@b.test", node);
+                    try (Wire sms = Wire.component(
+                            ServerInternals.componentAddress(home.servers.get(node)), "sms", "secret-of-sms")) {
+                        sms.until("<handshake");
+                        sms.send(stanzas);
+                        assertEquals(
+                                Integer.toString(node),
+                                ben.until("<body>(\\d)<").group(1));
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("selection")
     void otherServersReachAGatewayOnlyWhileItIsOpenToThem() throws Exception {
         try (FederatedNetwork network = new FederatedNetwork()) {
             FederatedNetwork.Site home = network.site(

@@ -252,8 +252,10 @@ public final class OutboundLinks implements FederationGateway {
             }
             return error;
         }
-        boolean isSendersOwn =
-                source instanceof ClientSession session && session.address().equals(from);
+        boolean isSendersOwn = source instanceof Endpoint peer
+                && (peer.isComponent()
+                        ? peer.address().domain().equals(from.domain())
+                        : peer instanceof ClientSession && peer.address().equals(from));
         if (source instanceof ClientSession session
                 && session.priority() == Priority.ANONYMOUS
                 && federation.isAccountDomain().test(pair.local())) {
@@ -275,8 +277,8 @@ public final class OutboundLinks implements FederationGateway {
         if (!services.budget.tryAcquire(inTransit, bytes)) {
             return OutboundLinkDependencies.QUEUE_FULL;
         }
-        // Choose the sequence number by which duplicates are detected. A stanza that a client has sent keeps the
-        // client's number, so that it is recognized if the client resends it after a failover. Any other stanza gets a
+        // Choose the sequence number by which duplicates are detected. A client's or component's stanza keeps its
+        // number, so that it is recognized if the sender resends it after a failover. Any other stanza gets a
         // new number from this node, because a feature can generate several stanzas from one client stanza.
         // An error keeps the number of the stanza that it refuses.
         String sequenceId = origin.sequenceId();
