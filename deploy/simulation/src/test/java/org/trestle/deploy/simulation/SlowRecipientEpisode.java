@@ -191,7 +191,8 @@ final class SlowRecipientEpisode {
         // The history does not follow the stanzas for a second device.
         if (kind != SlowRecipient.Kind.OWN_SLEEPING_DEVICE && world.chance(15)) {
             injected.add("BEYOND_WINDOW");
-            traffic.sendLargeMessages(sender, BEYOND_WINDOW_BYTES);
+            // The other server has no such window, and its user would exceed its quarter of the queue.
+            traffic.sendLargeMessages(sender, BEYOND_WINDOW_BYTES / (sender.equals(Workload.REMOTE_USER) ? 2 : 1));
         }
         world.timers().advance(Duration.ofMillis(windowMillis));
         traffic.rule().stopMeasuring();
