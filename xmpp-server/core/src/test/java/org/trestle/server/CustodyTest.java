@@ -160,6 +160,20 @@ final class CustodyTest extends SmallMemoryCluster {
         expectOnlyAtGateway("first", "second");
     }
 
+    /** The copy does not reach the first connection, as if that were being drained. */
+    @Test
+    void theNextConnectionOfAPlainComponentGetsNoCopyOfAConfirmedStanza() throws Exception {
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "once").breakConnection();
+        connect(Sender.COMPONENT_WITH_SEQUENCES, 1);
+        cluster.node(1).dropsFrames = frame -> true;
+        expectOnlyAtGateway("once");
+        pass(1);
+        cluster.node(1).dropsFrames = frame -> false;
+        gateway.breakConnection();
+
+        expectOnlyAtGateway();
+    }
+
     @Test
     void aClaimFetchesMoreThanOneAnswerHolds() throws Exception {
         String[] bodies = {"a".repeat(600_000), "b".repeat(600_000), "c".repeat(600_000)};

@@ -44,7 +44,8 @@ import org.trestle.xmpp.route.bus.Envelope;
  *   <li>An owed stanza is acknowledged only when the standby has it. The standby takes it over when this node's epoch ends.
  *   <li>A sender that continues on another node or event loop first {@linkplain #claim claims} copies of its owed stanzas, and its later
  *       stanzas queue behind them.
- *   <li>Every node that has an owed stanza delivers it. The recipient drops the duplicates by their sequence number.
+ *   <li>Every node that has an owed stanza delivers it, unless it learns that another copy has arrived.
+ *       The recipient drops the duplicates by their sequence number.
  * </ol>
  *
  * <p>Thread-safe. A method with an endpoint runs on that endpoint's event loop.
@@ -73,6 +74,11 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             frames.await(() -> forget(id, stanza));
         }
 
+        @Override
+        public void onSharedConfirmed() {
+            deliveries.announce(id);
+        }
+
         /** Without the mark, the standby could deliver a stanza whose sender was told that it has not arrived. */
         @Override
         public void whenRefusable(WaitingStanza stanza, Runnable bounce) {
@@ -93,6 +99,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     private final SharedBarrier frames;
     private final JidPriorityClassifier priorities;
     private final CustodyReplicator replicator;
+    private final DeliveryAnnouncer deliveries;
     private final List<ListenerRegistration> subscriptions;
     private final long instance = ThreadLocalRandom.current().nextLong();
     private final Object lock = new Object();
@@ -131,6 +138,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         this.replicas = new CustodyReplicas(budget, this::nextPosition);
         this.replicator = new CustodyReplicator(
                 cluster, timers, instance, cluster.directory().appliedIndex());
+        this.deliveries = new DeliveryAnnouncer(cluster, this::onDeliveredElsewhere);
         this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
         cluster.rpc()
                 .register(
@@ -231,6 +239,16 @@ public final class Custody implements ClusterSessionDirectory.Listener {
                 owed.remove(id);
                 replicator.remove(id);
                 isIdle = tickets.isEmpty() && claims.isEmpty();
+            }
+        }
+    }
+
+    private void onDeliveredElsewhere(UUID id) {
+        synchronized (lock) {
+            WaitingStanza ticket = tickets.get(id);
+            if (ticket != null) {
+                ticket.abandon();
+                forget(id, ticket);
             }
         }
     }

@@ -18,6 +18,9 @@ final class WaitingStanza implements QueueTicket {
     interface Keeper {
         void onSettled(WaitingStanza stanza);
 
+        /** Called when a component has confirmed a stanza of which other nodes may have copies. */
+        default void onSharedConfirmed() {}
+
         /** Runs {@code bounce} when nothing can deliver the stanza unnoticed. It may run on any thread. */
         default void whenRefusable(WaitingStanza stanza, Runnable bounce) {
             bounce.run();
@@ -158,18 +161,30 @@ final class WaitingStanza implements QueueTicket {
     }
 
     @Override
-    public void refuse(StanzaError error, Executor loop, Consumer<StanzaError> bounce) {
-        Keeper current;
-        synchronized (lock) {
-            current = keeper;
+    public void confirm() {
+        if (isShared && !isAbandoned) {
+            abandon();
+            keeper().onSharedConfirmed();
         }
+        release();
+    }
+
+    private Keeper keeper() {
+        synchronized (lock) {
+            return keeper;
+        }
+    }
+
+    @Override
+    public void refuse(StanzaError error, Executor loop, Consumer<StanzaError> bounce) {
+
         Executor executor = isOwed ? loop : Runnable::run;
-        current.whenRefusable(
-                this,
-                () -> executor.execute(() -> {
-                    bounce.accept(isShared ? error.withUnknownOutcome() : error);
-                    release();
-                }));
+        keeper().whenRefusable(
+                        this,
+                        () -> executor.execute(() -> {
+                            bounce.accept(isShared ? error.withUnknownOutcome() : error);
+                            release();
+                        }));
     }
 
     @Override

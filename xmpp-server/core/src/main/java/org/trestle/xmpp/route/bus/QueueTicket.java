@@ -17,6 +17,11 @@ public interface QueueTicket {
     /** Removes a holder, because the stanza has reached its recipient's node or was discarded. */
     default void release() {}
 
+    /** Like {@link #release}, for a stanza that a component has confirmed. No other queue needs to send its copy then. */
+    default void confirm() {
+        release();
+    }
+
     /** Removes a holder that gives up on the stanza. {@code bounce} gets the error when it may be sent, at once or on {@code loop}. */
     default void refuse(StanzaError error, Executor loop, Consumer<StanzaError> bounce) {
         bounce.accept(error);
@@ -27,7 +32,10 @@ public interface QueueTicket {
         return false;
     }
 
-    /** Returns whether this node was declared lost, and its standby has taken over this stanza or an earlier one of its sender. */
+    /**
+     * Returns whether the queue must discard the stanza. Either another copy has arrived, or this node was declared lost, and its standby
+     * has taken over this stanza or an earlier one of its sender.
+     */
     default boolean isAbandoned() {
         return false;
     }

@@ -358,7 +358,7 @@ final class ComponentQueue {
 
     private void removeConfirmed() {
         while (transfer != null && transfer.removeReceipt()) {
-            release(unconfirmed.remove(), transfer.to()).release();
+            release(unconfirmed.remove(), transfer.to()).confirm();
             secondsWithoutReceipt = 0;
         }
     }
