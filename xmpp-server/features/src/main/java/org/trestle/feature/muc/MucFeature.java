@@ -120,6 +120,7 @@ public final class MucFeature implements Feature {
                 store,
                 presenceHandler,
                 extensions,
+                cleanup,
                 timers,
                 new BackgroundTaskHealth("room-destruction", featureServices.registry()));
         JoinScheduler joins = new JoinScheduler(store, delivery.fromLog(), timers, featureServices.registry());

@@ -16,6 +16,7 @@ import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
+import org.trestle.feature.muc.maintenance.RoomCleanup;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
@@ -67,6 +68,7 @@ public final class Rooms {
     private final RoomStore store;
     private final RoomPresenceHandler presenceHandler;
     private final List<RoomExtension> extensions;
+    private final RoomCleanup cleanup;
     private final Timers timers;
     private final BackgroundTaskHealth destruction;
 
@@ -75,12 +77,14 @@ public final class Rooms {
             RoomStore store,
             RoomPresenceHandler presenceHandler,
             List<RoomExtension> extensions,
+            RoomCleanup cleanup,
             Timers timers,
             BackgroundTaskHealth destruction) {
         this.writer = writer;
         this.store = store;
         this.presenceHandler = presenceHandler;
         this.extensions = extensions;
+        this.cleanup = cleanup;
         this.timers = timers;
         this.destruction = destruction;
     }
@@ -261,6 +265,11 @@ public final class Rooms {
         if (known != null) {
             presenceHandler.destroy(change, live, known, BatchedRoomDeleter.notice(reason, alternate));
         }
+    }
+
+    /** Deletes an empty room that its rules no longer keep. May be called on the thread that applies the log. */
+    public void deleteIfAbandoned(BareJid room) {
+        cleanup.check(room);
     }
 
     private interface Edit {

@@ -18,11 +18,16 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
@@ -197,6 +202,7 @@ final class JitsiBreakoutTest {
         for (Peer each : List.of(alice, bob, carol)) {
             leaves(each, room);
         }
+        focusLeaves(room);
         meet.cluster.timers.advance(Duration.ofSeconds(35));
         meet.cluster.settle();
         assertTrue(
@@ -270,5 +276,38 @@ final class JitsiBreakoutTest {
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
         carol.expectNothing();
+    }
+
+    private void focusLeaves(BareJid room) throws Exception {
+        meet.focus.send(
+                new Presence(Presence.Type.UNAVAILABLE, room.withResource("focus"), null, "bye", null, Payload.EMPTY));
+        assertEquals("bye", present(meet.focus, room + "/focus").id());
+        meet.cluster.settle();
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        meet.cluster.settle();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theFocusLeavesItsRoomsInAnyOrder(boolean mainRoomFirst) throws Exception {
+        BareJid room = opened("Group 1");
+        for (Peer each : List.of(alice, bob, carol)) {
+            leaves(each, ROOM);
+        }
+
+        focusLeaves(mainRoomFirst ? ROOM : room);
+        focusLeaves(mainRoomFirst ? room : ROOM);
+
+        assertEquals(List.of(), meet.cluster.node(0).tables.rows("rooms"));
+    }
+
+    /** A moderator can destroy a room at any time, so Smack must accept that as the answer to its departure. */
+    @Test
+    void theServicesDoNotPromiseToAnswerADepartureWithItsId() throws Exception {
+        for (String service : List.of(ADDRESS, ROOM.domain())) {
+            Stanza info = RoomFixture.last(RoomFixture.ask(meet.focus, Iq.Type.GET, service, RoomFixture.INFO));
+            RoomFixture.assertHas(Conference.MUC, info);
+            RoomFixture.assertLacks("stable_id", info);
+        }
     }
 }

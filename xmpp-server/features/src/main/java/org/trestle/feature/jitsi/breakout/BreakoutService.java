@@ -10,6 +10,7 @@ import org.trestle.feature.jitsi.JsonMeetingData;
 import org.trestle.feature.jitsi.JsonMessage;
 import org.trestle.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.feature.muc.model.Occupant;
+import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -55,6 +56,15 @@ public final class BreakoutService implements JitsiService {
             }
         });
         all.rooms().listen(updates);
+        all.rooms().listen(new RoomListener() {
+            @Override
+            public void onDestroyed(BareJid room) {
+                BareJid main = main(room);
+                if (main != null && !main.equals(room)) {
+                    all.rooms().deleteIfAbandoned(main);
+                }
+            }
+        });
     }
 
     /**

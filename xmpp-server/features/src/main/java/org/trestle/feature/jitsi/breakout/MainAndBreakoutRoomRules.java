@@ -3,7 +3,6 @@ package org.trestle.feature.jitsi.breakout;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
-import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
@@ -14,7 +13,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 /**
  * The rules that apply to a meeting and its breakout rooms together. A nickname must be unique across all of these
  * rooms, because a client keeps its nickname when it moves between them. The main room is not destroyed while any
- * breakout room has participants, even if it is briefly empty because the focus has left.
+ * breakout room has an occupant. That includes the focus, which leaves the rooms in any order and expects an answer from each.
  */
 record MainAndBreakoutRoomRules(BreakoutService breakout) implements RoomRules {
     /** Matches the nickname that clients derive from an anonymous user name: its first eight hexadecimal digits. */
@@ -22,13 +21,9 @@ record MainAndBreakoutRoomRules(BreakoutService breakout) implements RoomRules {
 
     @Override
     public boolean keepsEmptyRoom(BareJid room) {
-        JitsiInstallation installation = breakout.meetings().installation(room);
-        return installation != null
-                && room.equals(breakout.main(room))
+        return room.equals(breakout.main(room))
                 && breakout.roomList(room).names().keySet().stream()
-                        .anyMatch(each -> breakout.meetings()
-                                .rooms()
-                                .hasOccupant(each, user -> !installation.isServiceAccount(user.jid())));
+                        .anyMatch(each -> breakout.meetings().rooms().hasOccupant(each, occupant -> true));
     }
 
     @Override

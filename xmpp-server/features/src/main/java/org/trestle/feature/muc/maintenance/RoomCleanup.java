@@ -106,7 +106,7 @@ public final class RoomCleanup implements AutoCloseable {
         enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
     }
 
-    void check(BareJid room) {
+    public void check(BareJid room) {
         enqueue(List.of(room.toString()), Duration.ZERO);
     }
 

@@ -31,11 +31,8 @@ final class RoomDiscovery {
 
     private RoomDiscovery() {}
 
-    /**
-     * Builds the disco#info result of a MUC service. {@code more} lists the additional features that the service's
-     * {@link RoomRules} advertise.
-     */
-    static Element service(List<String> more, List<RoomExtension> extensions) {
+    /** Builds the disco#info result of a MUC service. */
+    static Element service(RoomRules rules, List<RoomExtension> extensions) {
         List<String> features = new ArrayList<>(List.of(
                 INFO,
                 ITEMS,
@@ -44,7 +41,13 @@ final class RoomDiscovery {
                 OccupantIds.NAMESPACE,
                 ResultSetPage.NAMESPACE,
                 "urn:xmpp:ping"));
-        features.addAll(more);
+        if (rules.areMeetings()) {
+            // If the service has this feature, Smack accepts only presence with its own ID as the answer to a
+            // departure.
+            // A destruction that crosses the departure has no ID, and would block Jicofo's input until its timeout.
+            features.remove(MucElements.NAMESPACE + "#stable_id");
+        }
+        features.addAll(rules.features());
         extensions.forEach(each -> features.addAll(each.serviceFeatures()));
         return info("Rooms", features, null);
     }

@@ -78,7 +78,7 @@ final class RoomIqHandler {
 
     private void handleServiceRequest(Iq iq, Element request, DomainJid to, ConnectedPeer sender) throws RoomException {
         if (iq.type() == Iq.Type.GET && request.is("query", RoomDiscovery.INFO)) {
-            reply(iq, sender, RoomDiscovery.service(store.rules(to.domain()).features(), extensions));
+            reply(iq, sender, RoomDiscovery.service(store.rules(to.domain()), extensions));
         } else if (iq.type() == Iq.Type.GET && request.is("query", RoomDiscovery.ITEMS)) {
             reply(iq, sender, RoomDiscovery.rooms(store.all(), to.domain(), request));
         } else if (request.is("ping", PING)) {
