@@ -416,6 +416,16 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
+        public boolean supportsNonstandardAddresses() {
+            return router.supportsNonstandardAddresses();
+        }
+
+        @Override
+        public boolean isServiceDomain(String domain) {
+            return router.isServiceDomain(domain);
+        }
+
+        @Override
         public DeliveryPaths paths() {
             return router.paths();
         }

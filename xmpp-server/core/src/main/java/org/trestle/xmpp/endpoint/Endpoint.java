@@ -531,7 +531,10 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     @Override
     public void answered(@Nullable Stanza reply) {
         if (reply != null) {
-            deliver(reply, null);
+            Jid from = reply.from();
+            boolean isReplicable =
+                    from == null || from.isStandard() || context().router().supportsNonstandardAddresses();
+            deliver(isReplicable ? reply : reply.withFrom(null), null);
         }
     }
 

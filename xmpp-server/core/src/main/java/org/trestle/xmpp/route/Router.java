@@ -9,6 +9,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
@@ -436,6 +437,16 @@ public final class Router implements StanzaRouter {
         } catch (StanzaErrorException notArchived) {
             return notArchived.error();
         }
+    }
+
+    @Override
+    public boolean supportsNonstandardAddresses() {
+        return dependencies.cluster().level() >= Cluster.LEVEL_NONSTANDARD_ADDRESSES;
+    }
+
+    @Override
+    public boolean isServiceDomain(String domain) {
+        return domainClassifier.of(domain) == DomainKind.SERVICE;
     }
 
     private boolean isArchivedService(@Nullable Jid address) {

@@ -17,6 +17,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.CsiQueue;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -152,10 +153,22 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (manager.isEnabled() && (!isOpen() || lifecycle.mayHaveFailedOver())) {
             return; // Ignore the stanza. It is not counted as handled, so the client will resend it.
         }
+        if (!isRoutable(stanza.to())) {
+            answered(StanzaReader.BAD_TO.error(stanza.withFrom(jid)));
+            return;
+        }
         if (!isClosed()) {
             receive(stanza);
         }
         manager.inbound().incrementOnOwnLoop();
+    }
+
+    /** A percent-encoded domain is valid only if it is that of a tenant on this server. */
+    private boolean isRoutable(@Nullable Jid to) {
+        return to == null
+                || to.isStandard()
+                || (context().router().supportsNonstandardAddresses()
+                        && context().router().isServiceDomain(to.domain()));
     }
 
     private void receive(Stanza stanza) {

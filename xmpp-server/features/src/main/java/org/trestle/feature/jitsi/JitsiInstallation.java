@@ -110,7 +110,7 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
     public @Nullable BareJid meeting(String name, String tenant) {
         String at =
                 tenant.isEmpty() ? rooms : rooms.substring(0, rooms.length() - domain.length()) + tenant + "." + domain;
-        return Jid.parse(name + "@" + at) instanceof BareJid room ? room : null;
+        return Jid.parseWithEncodedTenant(name + "@" + at) instanceof BareJid room ? room : null;
     }
 
     /** Returns the tenant of a meeting domain, or an empty string if it has none. */

@@ -195,7 +195,7 @@ public final class JitsiServiceDispatcher implements ServiceDomainStanzaHandler 
     private @Nullable BareJid room(
             @Nullable String named, JitsiInstallation installation, Message message, ConnectedPeer sender) {
         if (named != null
-                && Jid.parse(named) instanceof BareJid room
+                && Jid.parseWithEncodedTenant(named) instanceof BareJid room
                 && isMeeting(installation, room)
                 && rooms.senderOf(room, message, sender) != null) {
             return room;

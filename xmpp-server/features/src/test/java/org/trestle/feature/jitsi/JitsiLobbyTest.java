@@ -21,6 +21,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.BareJid;
@@ -340,10 +342,11 @@ final class JitsiLobbyTest {
     }
 
     /** Meetings with the same name in different tenants have separate lobbies. */
-    @Test
-    void aTenantsMeetingHasALobbyOfItsOwn() throws Exception {
-        BareJid theirs = BareJid.of("standup@conference.acme." + Conference.DOMAIN);
-        BareJid lobby = BareJid.of("[acme]standup@lobby." + Conference.DOMAIN);
+    @ParameterizedTest
+    @ValueSource(strings = {"acme", "b%c3%bcro"})
+    void aTenantsMeetingHasALobbyOfItsOwn(String tenant) throws Exception {
+        BareJid theirs = BareJid.of("standup@conference." + tenant + "." + Conference.DOMAIN);
+        BareJid lobby = BareJid.of("[" + tenant + "]standup@lobby." + Conference.DOMAIN);
         enter(meet.focus, theirs, "focus");
         until(meet.focus, theirs + "/focus");
         Element form = Element.of("x", "jabber:x:data")

@@ -9,9 +9,26 @@ public final class DomainJid implements Jid {
     private final String text;
 
     DomainJid(String domain, @Nullable String resource) {
+        this(domain, resource, resource == null ? domain : domain + '/' + resource);
+    }
+
+    private DomainJid(String domain, @Nullable String resource, String text) {
         this.domain = domain;
         this.resource = resource;
-        this.text = resource == null ? domain : domain + '/' + resource;
+        this.text = text;
+    }
+
+    /**
+     * Wraps a text that is no JID, as the sender of the error that says so. Its domain is the reserved name {@code invalid}
+     * (RFC 6761 6.4).
+     */
+    public static DomainJid malformed(String text) {
+        return new DomainJid("invalid", null, text);
+    }
+
+    @Override
+    public boolean isStandard() {
+        return Jid.super.isStandard() && (resource != null || text.equals(domain));
     }
 
     /**

@@ -14,7 +14,7 @@ public sealed interface Jid permits BareJid, FullJid, DomainJid {
     int MAX_PART_BYTES = 1023;
 
     /**
-     * Parses a JID.
+     * Parses a JID, which may have an {@linkplain #parseWithEncodedTenant encoded tenant}.
      *
      * @throws IllegalArgumentException if the text is not a valid JID; the message names the invalid part and the
      *     reason
@@ -25,6 +25,15 @@ public sealed interface Jid permits BareJid, FullJid, DomainJid {
 
     /** Parses a JID, or returns null if the text is not a valid JID. */
     static @Nullable Jid parse(String text) {
+        Jid jid = parseWithEncodedTenant(text);
+        return jid != null && jid.isStandard() ? jid : null;
+    }
+
+    /**
+     * Like {@link #parse}, but the domain's second label may be percent-encoded, which RFC 7622 does not allow. Jitsi Meet puts
+     * a part of its URL there, as in {@code team@conference.b%c3%bcro.example.com}.
+     */
+    static @Nullable Jid parseWithEncodedTenant(String text) {
         try {
             return of(text);
         } catch (IllegalArgumentException notAJid) {
@@ -37,6 +46,14 @@ public sealed interface Jid permits BareJid, FullJid, DomainJid {
      */
     static String canonicalDomain(String domain) {
         return JidParser.domain(domain);
+    }
+
+    /**
+     * Returns false if the address has an encoded tenant or is {@linkplain DomainJid#malformed malformed}. Nodes below feature
+     * level 11 cannot decode such an address.
+     */
+    default boolean isStandard() {
+        return domain().indexOf('%') < 0;
     }
 
     String domain();

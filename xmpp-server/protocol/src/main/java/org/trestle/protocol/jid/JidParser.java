@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.base.prep.OpaqueStringProfile;
@@ -21,6 +23,9 @@ final class JidParser {
     static final int CACHE_SLOTS = 8192;
     static final int CACHED_LENGTH = 256;
     private static final String FORBIDDEN_IN_LOCAL = "\"&'/:<>@";
+
+    private static final Pattern ENCODED_TENANT =
+            Pattern.compile("([a-zA-Z]+)\\.((?:[\\w-]|%\\p{XDigit}{2}){1,63})\\.(.+)");
 
     static final JidParser SHARED = new JidParser();
 
@@ -49,7 +54,8 @@ final class JidParser {
         if (slash >= 0 && at > slash) {
             at = -1;
         }
-        String domain = domain(text.substring(at + 1, slash < 0 ? text.length() : slash));
+        String given = text.substring(at + 1, slash < 0 ? text.length() : slash);
+        String domain = given.indexOf('%') < 0 ? domain(given) : tenantDomain(given);
         String resource = slash < 0 ? null : resource(text.substring(slash + 1));
         if (at < 0) {
             return new DomainJid(domain, resource);
@@ -118,6 +124,20 @@ final class JidParser {
         }
         requireLabels(lower);
         return lower;
+    }
+
+    /** Like {@link #domain}, for a domain whose second label is percent-encoded. The label is not decoded. */
+    private static String tenantDomain(String part) {
+        Matcher labels = ENCODED_TENANT.matcher(part);
+        if (!labels.matches() || part.indexOf('[') >= 0) {
+            throw illegal("domain", "it has the character '%'");
+        }
+        String domain = String.join(".", labels.group(1), labels.group(2)).toLowerCase(Locale.ROOT)
+                + '.'
+                + domain(labels.group(3));
+        requireLength(domain, "domain");
+        requireLabels(domain);
+        return domain;
     }
 
     /** Checks the label rules of RFC 1034 for ASCII labels. IDNA has already checked the others. */

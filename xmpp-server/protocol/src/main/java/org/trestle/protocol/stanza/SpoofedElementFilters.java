@@ -94,6 +94,6 @@ public final class SpoofedElementFilters {
 
     private static @Nullable Jid jid(Element element, String attribute) {
         String value = element.attribute(attribute);
-        return value == null ? null : Jid.parse(value);
+        return value == null ? null : Jid.parseWithEncodedTenant(value);
     }
 }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.Varint;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 
 /**
@@ -54,8 +55,16 @@ public final class StanzaCodec {
         String id = (flags & HAS_ID) == 0 ? null : text(in);
         String lang = (flags & HAS_LANG) == 0 ? null : text(in);
         Jid to = (flags & HAS_TO) == 0 ? null : Jid.of(text(in));
-        Jid from = (flags & HAS_FROM) == 0 ? null : Jid.of(text(in));
-        return stanza(kindAndType, to, from, id, lang, rest(in));
+        String fromText = (flags & HAS_FROM) == 0 ? null : text(in);
+        Jid from = fromText == null ? null : Jid.parseWithEncodedTenant(fromText);
+        Stanza stanza = stanza(kindAndType, to, from, id, lang, rest(in));
+        if (fromText == null || from != null) {
+            return stanza;
+        }
+        if (!stanza.isError()) {
+            throw new IllegalArgumentException("the sender is not a JID");
+        }
+        return stanza.withFrom(DomainJid.malformed(fromText));
     }
 
     /** Reads the remaining bytes as a stanza's payload. */

@@ -2,6 +2,7 @@ package org.trestle.protocol.stanza;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
@@ -11,7 +12,7 @@ import org.trestle.protocol.xml.XmlWriter;
 
 /** Converts the first-level elements of one stream to stanzas. It inspects only the start tag (RFC 6120 8.1, 8.2). */
 public final class StanzaReader {
-    private static final StanzaError BAD_TO =
+    public static final StanzaError BAD_TO =
             StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'to' is not a valid JID");
     private static final StanzaError BAD_FROM =
             StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'from' is not a valid JID");
@@ -27,6 +28,8 @@ public final class StanzaReader {
      * added to every stanza.
      */
     private static final int MAX_STREAM_LANG_CHARS = 64;
+
+    private static final int MAX_REPEATED_ADDRESS_CHARS = 3 * Jid.MAX_PART_BYTES + 2;
 
     private final boolean ofComponent;
     private final String namespace;
@@ -68,21 +71,44 @@ public final class StanzaReader {
             return new StanzaParseResult.Unknown();
         }
         String fromText = tag.attribute("from");
-        Jid from = fromText == null ? null : Jid.parse(fromText);
+        Jid from = fromText == null ? null : parseAddress(fromText);
         boolean badFrom = fromText != null && from == null;
         if (badFrom && !ofComponent) {
             return new StanzaParseResult.BadSender();
         }
         String toText = tag.attribute("to");
-        Jid to = toText == null ? null : Jid.parse(toText);
+        Jid to = toText == null ? null : parseAddress(toText);
         StanzaError error = badFrom ? BAD_FROM : toText != null && to == null ? BAD_TO : null;
-        Draft draft = new Draft(to, from, tag.attribute("id"), tag.attribute("type"), lang(tag), child);
+        Draft draft = new Draft(
+                to == null ? malformed(toText) : to,
+                from,
+                tag.attribute("id"),
+                tag.attribute("type"),
+                lang(tag),
+                child);
         return switch (tag.name()) {
             case "message" -> message(draft, error);
             case "presence" -> presence(draft, error);
             case "iq" -> iq(draft, error);
             default -> new StanzaParseResult.Unknown();
         };
+    }
+
+    private @Nullable Jid parseAddress(String text) {
+        return ofComponent || namespace.equals(Namespaces.SERVER) ? Jid.parse(text) : Jid.parseWithEncodedTenant(text);
+    }
+
+    /**
+     * Returns the sender of the error for an invalid recipient. Libraries ignore a reply from any other address than the one
+     * that they have written to. Another server would close its stream, because that address has not been authenticated.
+     */
+    private @Nullable Jid malformed(@Nullable String to) {
+        return to == null
+                        || to.isEmpty()
+                        || to.length() > MAX_REPEATED_ADDRESS_CHARS
+                        || namespace.equals(Namespaces.SERVER)
+                ? null
+                : DomainJid.malformed(to);
     }
 
     private record Draft(

@@ -151,8 +151,9 @@ final class StanzaTest {
             delimiter = '|',
             quoteCharacter = '"',
             value = {
-                "<message to='a b@c' id='1' from='x@y'/> | <message to='x@y' id='1' type='error'><error"
+                "<message to='a b@c' id='1' from='x@y'/> | <message from='a b@c' to='x@y' id='1' type='error'><error"
                         + " type='modify'><jid-malformed",
+                "<presence to='a&lt;&amp;&apos;'/> | <presence from='a&lt;&amp;&apos;' type='error'>",
                 "<message to='' id='1'/> | <message id='1' type='error'><error type='modify'><jid-malformed",
                 "<presence type='no' id='1'/> | <presence id='1' type='error'><error type='modify'><bad-request",
                 "<iq id='1'/> | <iq id='1' type='error'><error type='modify'><bad-request",

@@ -37,6 +37,7 @@ public final class DomainName {
                     suggestion(text, ": " + reason.substring(reason.lastIndexOf(" is not legal, ") + 15)));
         }
         if (!(jid instanceof DomainJid)
+                || !jid.isStandard()
                 || jid.resource() != null
                 || QUOTE.matcher(jid.domain()).find()) {
             throw new IllegalArgumentException(suggestion(text, ""));

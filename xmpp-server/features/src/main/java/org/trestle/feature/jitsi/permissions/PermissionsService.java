@@ -119,7 +119,7 @@ public final class PermissionsService implements JitsiService, RoomRules {
     private @Nullable StanzaError dialling(BareJid room, Occupant occupant, Element dial) {
         for (Element header : dial.children()) {
             if ("JvbRoomName".equalsIgnoreCase(header.attribute("name"))
-                    && !room.equals(Jid.parse(String.valueOf(header.attribute("value"))))) {
+                    && !room.equals(Jid.parseWithEncodedTenant(String.valueOf(header.attribute("value"))))) {
                 return StanzaError.of(Condition.FORBIDDEN, "you may dial out only from your own meeting");
             }
         }

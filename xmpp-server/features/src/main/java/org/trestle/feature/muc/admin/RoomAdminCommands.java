@@ -240,7 +240,7 @@ public final class RoomAdminCommands {
     }
 
     private static BareJid bareJid(String text, String expected) throws ConsoleException {
-        if (Jid.parse(text) instanceof BareJid jid) {
+        if (Jid.parseWithEncodedTenant(text) instanceof BareJid jid) {
             return jid;
         }
         throw new ConsoleException("\"" + text + "\" is not the address of " + expected);
