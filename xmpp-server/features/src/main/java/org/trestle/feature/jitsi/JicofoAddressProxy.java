@@ -1,7 +1,9 @@
 package org.trestle.feature.jitsi;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -17,6 +19,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
@@ -38,16 +41,19 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
     private final ClusterSessionDirectory directory;
     private final StanzaRouter router;
     private final FocusFailover failover;
+    private final List<JitsiService> services;
 
     JicofoAddressProxy(
             JitsiInstallations installations,
             ClusterSessionDirectory directory,
             StanzaRouter router,
-            FocusFailover failover) {
+            FocusFailover failover,
+            List<JitsiService> services) {
         this.installations = installations;
         this.directory = directory;
         this.router = router;
         this.failover = failover;
+        this.services = services;
     }
 
     private @Nullable JitsiInstallation installation(String domain) {
@@ -145,10 +151,43 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
         Stanza unpacked = stanza.withFrom(Jid.of(installation.alias())).withTo(client);
         if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(REQUEST_ID_PREFIX)) {
             Iq known = withId(iq, iq.id().substring(REQUEST_ID_PREFIX.length()));
-            router.route(isGone(known) ? notReady(installation, known.withFrom(client)) : known, source);
+            answerConferenceRequest(installation, known, client, source);
         } else {
             router.route(unpacked, source);
         }
+    }
+
+    private void answerConferenceRequest(
+            JitsiInstallation installation, Iq reply, FullJid client, @Nullable StanzaSource source) {
+        Iq retry = notReady(installation, reply.withFrom(client));
+        CompletionStage<Boolean> recorded = recordAuthentication(installation, reply, client);
+        if (recorded == null) {
+            router.route(isGone(reply) ? retry : reply, source);
+            return;
+        }
+        CompletionStage<Void> answered = recorded.exceptionally(failure -> false)
+                .thenAccept(isStored -> router.route(isStored ? reply : retry, null));
+        if (source instanceof ConnectedPeer focus) {
+            focus.deferOnlyAckUntil(answered);
+        }
+    }
+
+    /** Passes on the account that the focus names in a result. An error does not count, because it may quote the client's request. */
+    private @Nullable CompletionStage<Boolean> recordAuthentication(
+            JitsiInstallation installation, Iq reply, FullJid client) {
+        Element conference = reply.isError() ? null : reply.child("conference", JitsiProtocolConstants.FOCUS);
+        if (conference != null
+                && Jid.parse(String.valueOf(conference.attribute("identity"))) instanceof BareJid account
+                && Jid.parseWithEncodedTenant(String.valueOf(conference.attribute("room"))) instanceof BareJid room
+                && installation.equals(installations.ofMeetings(room.domain()))
+                && account.domain().equals(installation.domain())) {
+            return services.stream()
+                    .map(each -> each.onAuthenticated(room, client, account))
+                    .filter(Objects::nonNull)
+                    .reduce((one, other) -> one.thenCombine(other, Boolean::logicalAnd))
+                    .orElse(null);
+        }
+        return null;
     }
 
     /** Returns whether the reply shows that Jicofo or its node failed while handling the request. */

@@ -91,7 +91,7 @@ public final class JitsiFeature implements Feature {
                 "focus",
                 AccessRule.LOCAL.costing(RequestCost.MEMORY),
                 new JicofoAddressProxy(
-                        installations, context.services().cluster().directory(), context.router(), failover));
+                        installations, context.services().cluster().directory(), context.router(), failover, services));
         context.serve("jitsi", AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE), dispatcher);
         context.beforeBindResult(newcomer -> installations.at(newcomer.domain()) == null
                 ? List.of()

@@ -1,10 +1,12 @@
 package org.trestle.feature.jitsi;
 
 import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.xml.Element;
 
 /**
@@ -68,5 +70,13 @@ public interface JitsiService {
      */
     default boolean hasMeetings() {
         return false;
+    }
+
+    /**
+     * Called when the focus tells a client that it has authenticated as {@code account}, possibly on another connection.
+     * Returns the change for which that answer must wait, or null. The change fails or yields false if the client must ask again.
+     */
+    default @Nullable CompletionStage<Boolean> onAuthenticated(BareJid room, FullJid client, BareJid account) {
+        return null;
     }
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.budget.Principal;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Tables;
@@ -69,6 +70,12 @@ public final class JitsiServiceContext {
     /** See {@link FeatureContext#issueCredentials}. */
     public void issueCredentials(String serviceType, IqHandler issuer) {
         context.issueCredentials(serviceType, issuer);
+    }
+
+    /** Returns whether this is a registered account that may log in. */
+    public boolean isActiveAccount(String jid) {
+        Accounts accounts = context.services().accounts();
+        return accounts.isRegistered(jid) && !accounts.status(jid).isBlocked(timers().now());
     }
 
     public Timers timers() {

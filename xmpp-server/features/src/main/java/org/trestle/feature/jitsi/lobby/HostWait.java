@@ -1,7 +1,10 @@
 package org.trestle.feature.jitsi.lobby;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
@@ -11,6 +14,7 @@ import org.trestle.feature.jitsi.MeetingData;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -20,6 +24,9 @@ import org.trestle.protocol.xml.Element;
  * Implements {@link JitsiSwitch#WAIT_FOR_HOST}. A host is a user with an account or a token. Only the node of the host's
  * session knows that, so it records the arrival in a row, and closes the lobby in the same commit. Clients in a closed
  * lobby join the meeting.
+ *
+ * <p>Jitsi's application checks an account's password on a second connection, and joins as a guest. The focus confirms the
+ * account to that guest, which is recorded in a row under the guest's JID.
  */
 final class HostWait implements RoomListener {
     private static final byte[] ARRIVED = {1};
@@ -64,7 +71,30 @@ final class HostWait implements RoomListener {
 
     private boolean isHost(BareJid meeting, Jid user) {
         JitsiInstallation installation = meetings.installation(meeting);
-        return installation != null && meetings.access().isAuthenticated(installation.domain(), user);
+        return installation != null
+                && (meetings.access().isAuthenticated(installation.domain(), user) || isConfirmed(meeting, user));
+    }
+
+    private boolean isConfirmed(BareJid meeting, Jid guest) {
+        byte[] account = arrivals.ofParticipant(guest.toString()).get(meeting);
+        return account != null && meetings.isActiveAccount(new String(account, StandardCharsets.UTF_8));
+    }
+
+    /** Records that a guest is a host. One that has logged in while it waits in the lobby has arrived, because it does not join again. */
+    @Nullable
+    CompletionStage<Boolean> onAuthenticated(BareJid meeting, FullJid guest, BareJid account) {
+        BareJid waitingRoom = lobby.of(meeting);
+        if (waitingRoom == null
+                || !isWaiting(meeting)
+                || guest.bare().equals(account)
+                || !meetings.isActiveAccount(account.toString())) {
+            return null;
+        }
+        if (meetings.rooms().hasOccupant(waitingRoom, each -> each.jid().equals(guest))) {
+            return recordArrival(meeting, waitingRoom);
+        }
+        byte[] name = account.toString().getBytes(StandardCharsets.UTF_8);
+        return arrivals.ofParticipant(guest.toString()).change(meeting, now -> Arrays.equals(now, name) ? now : name);
     }
 
     @Override
@@ -76,6 +106,8 @@ final class HostWait implements RoomListener {
                 && !meetings.rooms().isMembersOnly(meeting)) {
             // This guest has entered the lobby while the host's arrival was being committed.
             meetings.timers().after(Duration.ZERO, () -> meetings.rooms().destroy(room, REASON, meeting));
+        } else if (meeting != null && isWaiting(meeting) && isConfirmed(meeting, occupant.jid())) {
+            meetings.timers().after(Duration.ZERO, () -> recordArrival(meeting, room));
         }
     }
 
@@ -88,8 +120,8 @@ final class HostWait implements RoomListener {
         }
     }
 
-    private void recordArrival(BareJid meeting, BareJid waitingRoom) {
-        arrivals.change(meeting, now -> now == null ? ARRIVED : now, change -> {
+    private CompletionStage<Boolean> recordArrival(BareJid meeting, BareJid waitingRoom) {
+        return arrivals.change(meeting, now -> now == null ? ARRIVED : now, change -> {
             if (!meetings.rooms().isMembersOnly(meeting)) {
                 meetings.rooms().destroy(change, waitingRoom, REASON, meeting);
             }

@@ -2,6 +2,7 @@ package org.trestle.feature.jitsi.lobby;
 
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
@@ -15,6 +16,7 @@ import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomListener;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.xml.Element;
 
 /** The lobby service. A meeting has a lobby while its room is members-only, or while it waits for its host. */
@@ -61,6 +63,11 @@ public final class LobbyService implements JitsiService {
                 }
             }
         });
+    }
+
+    @Override
+    public @Nullable CompletionStage<Boolean> onAuthenticated(BareJid room, FullJid client, BareJid account) {
+        return hostWait().onAuthenticated(room, client, account);
     }
 
     HostWait hostWait() {
