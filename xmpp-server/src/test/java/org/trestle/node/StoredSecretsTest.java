@@ -25,7 +25,7 @@ final class StoredSecretsTest {
             of-account.reserved-addresses of-account.restoring of-account.revocations of-account.rosters
             of-account.shared-contacts of-account.spam-reports of-account.standing of-room.av-moderation
             of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files of-room.groups
-            of-room.host of-room.jingle of-room.metadata of-room.names of-room.polls of-room.restoring of-room.speaker-stats
+            of-room.host of-room.jingle of-room.metadata of-room.names of-room.permissions of-room.polls of-room.restoring of-room.speaker-stats
             of-room.vcard of-room.votes older-api operators.ssh pubsub-nodes room-events room-occupants room-services
             settings socks-proxy space-addresses space-hosts store-limits turn-settings upload-policy components.seen
             bridge-call-ids bridge-health bridge-homes bridge-placements callbridge-drains callbridge-pools

@@ -52,7 +52,7 @@ final class UserGrantsTest {
             of-account.replaced-passwords of-account.reserved-addresses of-account.restoring of-account.revocations of-account.spam-reports
             of-account.group-bookmarks call-event-spaces call-events call-totals call-webhook
             of-room.av-moderation of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files
-            of-room.host of-room.jingle of-room.metadata of-room.polls of-room.restoring of-room.speaker-stats of-room.vcard
+            of-room.host of-room.jingle of-room.metadata of-room.permissions of-room.polls of-room.restoring of-room.speaker-stats of-room.vcard
             of-room.votes oidc-provider older-api operators operators.ssh pubsub-nodes room-events room-occupants
             room-services settings socks-proxy space-addresses space-hosts store-database store-limits turn-keys
             turn-servers turn-settings turn-users upload-bucket upload-policy components.seen

@@ -61,6 +61,9 @@ public interface Cluster {
     /** The first feature level at which all members decode Jitsi Meet's percent-encoded tenants, and errors from malformed addresses. */
     int LEVEL_NONSTANDARD_ADDRESSES = LEVEL_CUSTODY;
 
+    /** The first feature level at which all members limit a meeting's new moderator to the permissions of the one who promotes it. */
+    int LEVEL_INHERITED_PERMISSIONS = LEVEL_CUSTODY;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_CUSTODY;
 

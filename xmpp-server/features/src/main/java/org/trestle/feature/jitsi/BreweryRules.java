@@ -1,6 +1,7 @@
 package org.trestle.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -20,7 +21,7 @@ record BreweryRules(JitsiInstallation installation) implements RoomRules {
 
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
-        return installation.isServiceAccount(user)
+        return installation.isAdministrator(user)
                 ? null
                 : StanzaError.of(
                         Condition.FORBIDDEN,
@@ -30,6 +31,11 @@ record BreweryRules(JitsiInstallation installation) implements RoomRules {
     @Override
     public boolean isServiceAccount(Jid user) {
         return installation.isServiceAccount(user);
+    }
+
+    @Override
+    public Affiliation affiliation(BareJid room, Jid user) {
+        return installation.isAdministrator(user) ? Affiliation.OWNER : Affiliation.NONE;
     }
 
     @Override

@@ -85,6 +85,11 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         return at.equals(serviceAccountDomain()) || at.equals("recorder." + domain) || at.equals("hidden." + domain);
     }
 
+    /** Returns whether the user is a service account that owns every room. Recorders and transcribers do not. */
+    boolean isAdministrator(Jid user) {
+        return user.domain().equals(serviceAccountDomain());
+    }
+
     public boolean isFocus(Jid user) {
         return user.bare().equals(focus());
     }

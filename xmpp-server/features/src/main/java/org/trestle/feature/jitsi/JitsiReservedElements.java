@@ -3,6 +3,7 @@ package org.trestle.feature.jitsi;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.json.Json;
 import org.trestle.protocol.stanza.ElementFilter;
@@ -25,6 +26,9 @@ final class JitsiReservedElements {
             "speakerstats",
             "visitors");
 
+    /** The types of subtitles, which name their speaker. Only a service account may send them. */
+    private static final Set<String> SUBTITLE_TYPES = Set.of("transcription-result", "translation-result");
+
     private static final Set<String> MUC_USER_CHILDREN = Set.of("item", "status", "destroy");
 
     static final ElementFilter IN_PRESENCE = new ElementFilter(
@@ -32,9 +36,14 @@ final class JitsiReservedElements {
             element -> !element.name().equals("x")
                     || element.children().stream().anyMatch(child -> MUC_USER_CHILDREN.contains(child.name())));
 
-    static final ElementFilter IN_MESSAGE = new ElementFilter(
-            List.of("display-name", "delay", "json-message"),
-            element -> !element.name().equals("json-message") || posesAsServer(element));
+    static final ElementFilter IN_MESSAGE =
+            inMessage(type -> SERVER_TYPES.contains(type) || SUBTITLE_TYPES.contains(type));
+
+    static final ElementFilter IN_SERVICE_MESSAGE = inMessage(SERVER_TYPES::contains);
+
+    /** Matches the features of a token in a stored presence. A claim of the same name in the identity has another namespace. */
+    static final ElementFilter PERMISSIONS = new ElementFilter(
+            List.of("permissions"), element -> element.namespace().equals(JitsiProtocolConstants.NAMESPACE));
 
     /**
      * Matches {@code subject} elements. Jitsi's client displays a subject from any message, even if the room has not
@@ -44,12 +53,18 @@ final class JitsiReservedElements {
 
     private JitsiReservedElements() {}
 
+    private static ElementFilter inMessage(Predicate<String> isReservedType) {
+        return new ElementFilter(
+                List.of("display-name", "nick", "delay", "json-message"),
+                element -> !element.name().equals("json-message") || posesAsServer(element, isReservedType));
+    }
+
     /**
      * Returns whether a participant's {@code json-message} element imitates a message from the server. Some clients
      * resolve XML entities a second time before they parse the JSON, so the text is checked both with and without that
      * second decoding.
      */
-    private static boolean posesAsServer(Element message) {
+    private static boolean posesAsServer(Element message, Predicate<String> isReservedType) {
         String text = message.text();
         String resolved = text.replace("&quot;", "\"")
                 .replace("&apos;", "'")
@@ -57,12 +72,12 @@ final class JitsiReservedElements {
                 .replace("&gt;", ">")
                 .replace("&amp;", "&");
         return message.firstChild() != null
-                || !isOfParticipant(resolved)
-                || (!resolved.equals(text) && text.contains("\"") && !isOfParticipant(text));
+                || !isOfParticipant(resolved, isReservedType)
+                || (!resolved.equals(text) && text.contains("\"") && !isOfParticipant(text, isReservedType));
     }
 
-    private static boolean isOfParticipant(String json) {
+    private static boolean isOfParticipant(String json, Predicate<String> isReservedType) {
         Map<String, @Nullable Object> object = Json.read(json);
-        return object != null && !SERVER_TYPES.contains(String.valueOf(object.get("type")));
+        return object != null && !isReservedType.test(String.valueOf(object.get("type")));
     }
 }

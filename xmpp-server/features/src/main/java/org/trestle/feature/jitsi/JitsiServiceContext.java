@@ -78,6 +78,21 @@ public final class JitsiServiceContext {
         return accounts.isRegistered(jid) && !accounts.status(jid).isBlocked(timers().now());
     }
 
+    /** Returns whether the client session of a present or former occupant still exists. */
+    public boolean isOnline(Occupant occupant) {
+        return context
+                .services()
+                .cluster()
+                .directory()
+                .bindings(occupant.jid().bare().toString())
+                .stream()
+                .anyMatch(each -> each.session().equals(occupant.session()));
+    }
+
+    public int featureLevel() {
+        return context.services().cluster().level();
+    }
+
     public Timers timers() {
         return context.services().timers();
     }

@@ -17,6 +17,7 @@ import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.ElementFilter;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
@@ -38,7 +39,7 @@ final class MeetingRules implements RoomRules {
 
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
     private static final String HEALTH_CHECK_PREFIX = "__jicofo-health-check";
-    private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
+    private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_]*");
 
     private final JitsiInstallation installation;
     private final Tables tables;
@@ -93,7 +94,8 @@ final class MeetingRules implements RoomRules {
         }
         if (!installation.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(
-                    Condition.NOT_ALLOWED, "a nickname in a meeting may contain only letters, digits and _");
+                    Condition.NOT_ALLOWED,
+                    "a nickname in a meeting may contain only letters, digits and _, and cannot begin with _");
         }
         return first(each -> each.checkNickname(room, nick, user));
     }
@@ -150,7 +152,20 @@ final class MeetingRules implements RoomRules {
 
     @Override
     public @Nullable Affiliation affiliation(BareJid room, Jid user) {
+        if (isServiceAccount(user)) {
+            return installation.isAdministrator(user) ? Affiliation.OWNER : Affiliation.MEMBER;
+        }
         return first(each -> each.affiliation(room, user));
+    }
+
+    @Override
+    public @Nullable Affiliation affiliationOnceAdmitted(BareJid room, Jid user) {
+        return first(each -> each.affiliationOnceAdmitted(room, user));
+    }
+
+    @Override
+    public void onPromoted(Change.Builder change, BareJid room, Jid by, String promoted) {
+        serviceRules.forEach(each -> each.onPromoted(change, room, by, promoted));
     }
 
     @Override
@@ -167,7 +182,11 @@ final class MeetingRules implements RoomRules {
         if (!(stanza instanceof Message message)) {
             return JitsiReservedElements.IN_PRESENCE.removeFrom(stanza.content());
         }
-        Payload content = JitsiReservedElements.IN_MESSAGE.removeFrom(message.content());
+        Jid from = message.from();
+        ElementFilter reserved = from != null && isServiceAccount(from)
+                ? JitsiReservedElements.IN_SERVICE_MESSAGE
+                : JitsiReservedElements.IN_MESSAGE;
+        Payload content = reserved.removeFrom(message.content());
         return Rooms.isSubjectChange(message) ? content : JitsiReservedElements.SUBJECT.removeFrom(content);
     }
 
@@ -181,13 +200,34 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public List<Element> selfPresence(Occupant user) {
-        return isServiceAccount(user.jid()) ? List.of() : all(each -> each.selfPresence(user));
+    public List<Element> selfPresence(BareJid room, Occupant user) {
+        return isServiceAccount(user.jid()) ? List.of() : all(each -> each.selfPresence(room, user));
+    }
+
+    @Override
+    public byte[] presenceForOthers(byte[] stored) {
+        return JitsiReservedElements.PERMISSIONS.removeFrom(Payload.of(stored)).bytes();
+    }
+
+    @Override
+    public @Nullable StanzaError checkMessage(BareJid room, Occupant user, Message message) {
+        return isServiceAccount(user.jid()) ? null : first(each -> each.checkMessage(room, user, message));
+    }
+
+    @Override
+    public Iq request(BareJid room, Occupant user, Iq original) {
+        Iq now = original;
+        if (!installation.isAdministrator(user.jid())) {
+            for (RoomRules each : serviceRules) {
+                now = each.request(room, user, now);
+            }
+        }
+        return now;
     }
 
     @Override
     public @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
-        return isServiceAccount(user.jid()) ? null : first(each -> each.checkRequest(room, user, request));
+        return installation.isAdministrator(user.jid()) ? null : first(each -> each.checkRequest(room, user, request));
     }
 
     /**
@@ -209,6 +249,11 @@ final class MeetingRules implements RoomRules {
     @Override
     public boolean sees(BareJid room, Jid receiver, Jid other) {
         return serviceRules.stream().allMatch(each -> each.sees(room, receiver, other));
+    }
+
+    @Override
+    public boolean seesPresence(BareJid room, Jid receiver, Jid other) {
+        return serviceRules.stream().allMatch(each -> each.seesPresence(room, receiver, other));
     }
 
     @Override

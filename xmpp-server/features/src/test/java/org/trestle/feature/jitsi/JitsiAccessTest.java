@@ -126,7 +126,7 @@ final class JitsiAccessTest {
             }
             assertDone(last(ask(outsider, Iq.Type.GET, "conference." + OTHER, PING)));
         }
-        assertEquals("owner", item(join(moderator(DOMAIN, "board"), room("board")), "affiliation"));
+        assertEquals("owner", item(join(moderator(DOMAIN, "standup"), room("standup")), "affiliation"));
     }
 
     @Test

@@ -105,9 +105,9 @@ final class JitsiLobbyTest {
         until(alice, LOBBY + "/" + nick(alice));
         for (Peer each : people) {
             enter(each, LOBBY, nick(each), named("N " + nick(each)));
-            List<Stanza> before = until(each, LOBBY + "/" + nick(alice));
+            List<Stanza> before = until(each, LOBBY + "/" + nick(each));
             assertTrue(before.isEmpty(), before::toString);
-            present(each, LOBBY + "/" + nick(each));
+
             present(alice, LOBBY + "/" + nick(each));
         }
         meet.cluster.settle();
@@ -435,6 +435,7 @@ final class JitsiLobbyTest {
         until(enter(bob, LOBBY, nick(bob), named("N")), LOBBY + "/" + nick(bob));
         invites(bob);
         RoomFixture.reads(bob, "<invite");
+        until(enter(bob, ROOM, nick(bob)), ROOM + "/" + nick(bob));
         enter(bob, room, nick(bob));
         until(bob, room + "/" + nick(bob));
     }

@@ -48,6 +48,7 @@ public final class JitsiCapability {
             .table("of-room.files", LIVE_STATE)
             .table("of-room.jingle", LIVE_STATE)
             .table("of-room.metadata", LIVE_STATE)
+            .table(PermissionsService.INHERITED_TABLE, LIVE_STATE)
             .table("of-room.polls", LIVE_STATE)
             .table("of-room.speaker-stats", LIVE_STATE)
             .table("of-room.votes", LIVE_STATE)
@@ -73,16 +74,17 @@ public final class JitsiCapability {
      * impose on a meeting are applied in this order.
      */
     private static List<JitsiService> services() {
-        RoomMetadataService metadata = new RoomMetadataService();
         BreakoutService breakout = new BreakoutService();
+        PermissionsService permissions = new PermissionsService(breakout);
+        RoomMetadataService metadata = new RoomMetadataService(permissions);
         return List.of(
                 metadata,
                 new LobbyService(metadata, breakout),
                 new AvModerationService(metadata),
                 new EndConferenceService(),
-                new PermissionsService(),
-                new FileSharingService(),
-                new PollService(),
+                permissions,
+                new FileSharingService(permissions),
+                new PollService(metadata),
                 new SpeakerStatsService(),
                 breakout);
     }

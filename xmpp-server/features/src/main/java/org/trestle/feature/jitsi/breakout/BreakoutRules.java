@@ -25,20 +25,28 @@ record BreakoutRules(BreakoutService breakout) implements RoomRules {
                 : StanzaError.of(Condition.NOT_ALLOWED, "this breakout room does not belong to any meeting");
     }
 
-    /**
-     * If the meeting has a lobby, refuses entry to a breakout room for a user who has not been admitted to the meeting.
-     * A client that receives this error joins the lobby.
-     */
+    /** Admits only the participants of the meeting, so that its lobby, its password and a kick also apply here. */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
         BareJid main = breakout.main(room);
         JitsiInstallation installation = breakout.meetings().installation(room);
-        boolean waits = main != null
-                && installation != null
-                && !installation.isServiceAccount(user)
-                && breakout.meetings().rooms().isMembersOnly(main)
-                && !affiliation(room, user).atLeast(Affiliation.MEMBER);
-        return waits ? StanzaError.of(Condition.NOT_ALLOWED, "a moderator must admit you to the meeting first") : null;
+        if (main == null || installation == null || installation.isServiceAccount(user)) {
+            return null;
+        }
+        if (breakout.meetings().rooms().isMembersOnly(main)
+                && !affiliation(room, user).atLeast(Affiliation.MEMBER)) {
+            return StanzaError.of(Condition.NOT_ALLOWED, "a moderator must admit you to the meeting first");
+        }
+        return isParticipant(main, user)
+                ? null
+                : StanzaError.of(Condition.NOT_ALLOWED, "join the main room of the meeting first");
+    }
+
+    private boolean isParticipant(BareJid main, Jid user) {
+        return breakout.switches().isSwitching(main, user)
+                || breakout.roomList(main).with(main).stream()
+                        .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
+                        .anyMatch(each -> each.jid().equals(user));
     }
 
     @Override

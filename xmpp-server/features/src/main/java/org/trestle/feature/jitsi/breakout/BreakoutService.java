@@ -26,6 +26,7 @@ public final class BreakoutService implements JitsiService {
     private static final int MAX_ROOMS = 100;
     private static final int MAX_NAME_CHARS = 200;
 
+    private final RoomSwitchTracker switches = new RoomSwitchTracker(this);
     private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
 
@@ -50,12 +51,14 @@ public final class BreakoutService implements JitsiService {
         BreakoutNotifier updates = new BreakoutNotifier(this, all);
         data = all.json("breakout", (main, before, after) -> {
             if (after.isEmpty()) {
+                switches.onMeetingEnded(main);
                 ended(BreakoutRoomList.of(before));
             } else {
                 updates.scheduleUpdate(main);
             }
         });
         all.rooms().listen(updates);
+        all.rooms().listen(switches);
         all.rooms().listen(new RoomListener() {
             @Override
             public void onDestroyed(BareJid room) {
@@ -101,6 +104,10 @@ public final class BreakoutService implements JitsiService {
     @Override
     public @Nullable BareJid meeting(BareJid room) {
         return main(room);
+    }
+
+    RoomSwitchTracker switches() {
+        return switches;
     }
 
     BreakoutRoomList roomList(BareJid main) {

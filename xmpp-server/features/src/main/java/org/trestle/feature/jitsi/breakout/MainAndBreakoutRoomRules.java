@@ -39,7 +39,9 @@ record MainAndBreakoutRoomRules(BreakoutService breakout) implements RoomRules {
                 .filter(each -> !each.equals(room))
                 .map(each -> breakout.meetings().rooms().occupantNamed(each, nick))
                 .anyMatch(each -> each != null && !each.jid().bare().equals(user.bare()));
-        return inUse ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
+        return inUse || breakout.switches().isReservedForAnother(main, nick, user)
+                ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting")
+                : null;
     }
 
     /**

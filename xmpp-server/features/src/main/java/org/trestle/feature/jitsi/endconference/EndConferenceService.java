@@ -33,6 +33,11 @@ public final class EndConferenceService implements JitsiService {
     public void handle(ParticipantServiceRequest request) {
         if (!request.element().name().equals(TYPE)) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
+        } else if (Objects.requireNonNull(meetings)
+                        .installations()
+                        .ofMeetings(request.room().domain())
+                == null) {
+            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "return to the main room to end the meeting"));
         } else if (request.requireModerator()) {
             request.reportFailure(Objects.requireNonNull(meetings)
                     .rooms()

@@ -35,8 +35,13 @@ public final class FileSharingService implements JitsiService {
     /** The maximum length of the metadata of one file. */
     private static final int MAX_FILE_CHARS = 4000;
 
+    private final PermissionsService permissions;
     private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
+
+    public FileSharingService(PermissionsService permissions) {
+        this.permissions = permissions;
+    }
 
     @Override
     public String label() {
@@ -57,7 +62,7 @@ public final class FileSharingService implements JitsiService {
     @Override
     public void start(JitsiServiceContext all) {
         meetings = all;
-        all.issueCredentials(FileTokenIssuer.SERVICE_TYPE, new FileTokenIssuer(all));
+        all.issueCredentials(FileTokenIssuer.SERVICE_TYPE, new FileTokenIssuer(all, permissions));
         data = all.json(FILES, this::changed);
         all.rooms().listen(new RoomListener() {
             @Override
@@ -112,8 +117,7 @@ public final class FileSharingService implements JitsiService {
         Element element = request.element();
         String action = element.is(TYPE, JitsiProtocolConstants.NAMESPACE) ? element.attribute("type") : null;
         String id = element.attribute(ID);
-        StanzaError error = PermissionsService.check(
-                Objects.requireNonNull(meetings).rooms(), request.room(), request.sender(), PermissionsService.FILES);
+        StanzaError error = permissions.check(request.room(), request.sender(), PermissionsService.FILES);
         if (error != null) {
             request.refuse(error);
         } else if ("add".equals(action)) {

@@ -61,9 +61,11 @@ public final class FileTokenIssuer implements IqHandler {
     private static final Duration CLOCK_SKEW = Duration.ofSeconds(10);
 
     private final JitsiServiceContext meetings;
+    private final PermissionsService permissions;
     private final KeyedRateLimiter rate;
 
-    FileTokenIssuer(JitsiServiceContext meetings) {
+    FileTokenIssuer(JitsiServiceContext meetings, PermissionsService permissions) {
+        this.permissions = permissions;
         this.meetings = meetings;
         this.rate = new KeyedRateLimiter(MEETING_FILE_TOKENS, meetings.timers()::nanos)
                 .withClassTotal(MEETING_FILE_TOKENS.limit().times(2));
@@ -171,8 +173,7 @@ public final class FileTokenIssuer implements IqHandler {
                         JitsiProtocolConstants.displayName(participant),
                         "nick",
                         participant.nick());
-        boolean mayUpload =
-                PermissionsService.check(meetings.rooms(), room, participant, PermissionsService.FILES) == null;
+        boolean mayUpload = permissions.check(room, participant, PermissionsService.FILES) == null;
         Map<String, @Nullable Object> context =
                 Json.of("user", user, "features", Json.of(PermissionsService.FILES, mayUpload));
         if (login.get("group") instanceof String group) {

@@ -4,13 +4,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.muc.Rooms;
 import org.trestle.feature.muc.model.Affiliation;
+import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaError.Condition;
 
 /**
- * The rules of lobby rooms. The meeting's moderators also moderate the lobby, and waiting users do not see each other.
+ * The rules of lobby rooms. The meeting's moderators also moderate the lobby, and exchange messages with
+ * the waiting users. A waiting user receives nobody's presence.
  */
 record LobbyRules(LobbyService lobby) implements RoomRules {
 
@@ -34,5 +38,15 @@ record LobbyRules(LobbyService lobby) implements RoomRules {
     @Override
     public boolean sees(BareJid room, Jid receiver, Jid other) {
         return affiliation(room, receiver) == Affiliation.OWNER || affiliation(room, other) == Affiliation.OWNER;
+    }
+
+    @Override
+    public boolean seesPresence(BareJid room, Jid receiver, Jid other) {
+        return affiliation(room, receiver) == Affiliation.OWNER;
+    }
+
+    @Override
+    public @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
+        return StanzaError.of(Condition.FORBIDDEN, "a lobby forwards only messages");
     }
 }

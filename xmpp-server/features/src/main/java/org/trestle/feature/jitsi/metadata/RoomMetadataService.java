@@ -13,6 +13,7 @@ import org.trestle.feature.jitsi.JsonMeetingData;
 import org.trestle.feature.jitsi.JsonMessage;
 import org.trestle.feature.jitsi.ParticipantServiceRequest;
 import org.trestle.feature.jitsi.permissions.PermissionsService;
+import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
@@ -27,6 +28,7 @@ public final class RoomMetadataService implements JitsiService {
     private static final Set<String> SERVER_KEYS = Set.of(
             "allownersEnabled",
             "asyncTranscription",
+            "audioTranslationAvailable",
             "audioTranslationRequests",
             "conferencePresetsServiceEnabled",
             "dialinEnabled",
@@ -40,8 +42,13 @@ public final class RoomMetadataService implements JitsiService {
             "translation",
             "visitorsEnabled");
 
+    private final PermissionsService permissions;
     private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData data;
+
+    public RoomMetadataService(PermissionsService permissions) {
+        this.permissions = permissions;
+    }
 
     @Override
     public String label() {
@@ -84,7 +91,7 @@ public final class RoomMetadataService implements JitsiService {
 
     @Override
     public RoomRules inMeetings() {
-        return new MetadataOnJoinSender(this, Objects.requireNonNull(meetings), data());
+        return new MetadataRules(this, Objects.requireNonNull(meetings), data());
     }
 
     @Override
@@ -108,17 +115,23 @@ public final class RoomMetadataService implements JitsiService {
                 && value instanceof Map<?, ?> recording
                 && recording.get("isTranscribingEnabled") != null
                 && !Boolean.FALSE.equals(recording.get("isTranscribingEnabled"));
-        StanzaError error = starts
-                ? PermissionsService.check(
-                        Objects.requireNonNull(meetings).rooms(),
-                        request.room(),
-                        request.sender(),
-                        PermissionsService.SUBTITLES)
-                : null;
+        StanzaError error =
+                starts ? permissions.check(request.room(), request.sender(), PermissionsService.SUBTITLES) : null;
         if (error != null) {
             request.refuse(error);
         }
         return error == null;
+    }
+
+    /** Returns the error if a moderator has turned on a restriction, and the occupant lacks the permission that exempts from it. */
+    public @Nullable StanzaError checkRestriction(
+            BareJid room, Occupant occupant, String restriction, String permission) {
+        boolean isOn = get(room).get("permissions") instanceof Map<?, ?> all
+                && all.get(restriction) != null
+                && !Boolean.FALSE.equals(all.get(restriction));
+        return isOn && permissions.check(room, occupant, permission) != null
+                ? StanzaError.of(Condition.NOT_ALLOWED, "in this meeting, you need the permission " + permission)
+                : null;
     }
 
     public Map<String, @Nullable Object> get(BareJid room) {

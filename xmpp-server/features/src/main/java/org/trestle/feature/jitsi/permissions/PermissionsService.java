@@ -1,11 +1,17 @@
 package org.trestle.feature.jitsi.permissions;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.jitsi.JitsiService;
 import org.trestle.feature.jitsi.JitsiServiceContext;
+import org.trestle.feature.jitsi.breakout.BreakoutService;
 import org.trestle.feature.muc.Rooms;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.Role;
@@ -17,6 +23,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 
 /**
  * Enforces the permissions of participants, such as recording and dialing out. A client reads its permissions from its
@@ -24,6 +31,11 @@ import org.trestle.protocol.xml.Element;
  * presence. Requests are checked against the session's current token, which a resumption may have replaced since.
  */
 public final class PermissionsService implements JitsiService, RoomRules {
+    /** The permissions of promoted moderators, one per line. The key is the room, a slash and the bare JID. */
+    public static final String INHERITED_TABLE = Rooms.TABLE_PREFIX + "permissions";
+
+    public static final String POLLS = "create-polls";
+    public static final String CHAT = "send-groupchat";
     public static final String FILES = "file-upload";
 
     private static final String ELEMENT = "permissions";
@@ -31,30 +43,24 @@ public final class PermissionsService implements JitsiService, RoomRules {
     private static final String STREAMING = "livestreaming";
     public static final String SUBTITLES = "transcription";
     private static final String CALLS = "outbound-call";
-    private static final Element OF_MODERATORS = granted(
-            "create-polls",
+    private static final List<String> OF_MODERATORS = List.of(
+            POLLS,
             FILES,
             "flip",
             STREAMING,
             CALLS,
             RECORDING,
-            "send-groupchat",
+            CHAT,
             "send-private-message",
             "share-video",
             "sip-outbound-call",
             SUBTITLES);
 
-    private @Nullable Rooms rooms;
+    private final BreakoutService breakout;
+    private @Nullable JitsiServiceContext meetings;
 
-    private static Element granted(String... names) {
-        Element.Builder all = Element.of(ELEMENT, JitsiProtocolConstants.NAMESPACE);
-        for (String each : names) {
-            all.child(Element.of("p", JitsiProtocolConstants.NAMESPACE)
-                    .attribute("name", each)
-                    .attribute("val", "true")
-                    .build());
-        }
-        return all.build();
+    public PermissionsService(BreakoutService breakout) {
+        this.breakout = breakout;
     }
 
     @Override
@@ -68,8 +74,12 @@ public final class PermissionsService implements JitsiService, RoomRules {
     }
 
     @Override
-    public void start(JitsiServiceContext meetings) {
-        rooms = meetings.rooms();
+    public void start(JitsiServiceContext all) {
+        meetings = all;
+    }
+
+    private JitsiServiceContext meetings() {
+        return Objects.requireNonNull(meetings);
     }
 
     @Override
@@ -77,64 +87,109 @@ public final class PermissionsService implements JitsiService, RoomRules {
         return this;
     }
 
-    private static @Nullable Element ofToken(Occupant occupant) {
-        return Payload.of(occupant.presence()).child(ELEMENT, JitsiProtocolConstants.NAMESPACE);
+    /** Returns the features of the user's current token, or null if it lists none. */
+    private @Nullable List<String> ofToken(BareJid room, Jid user) {
+        Element named =
+                meetings().rooms().additionsToPresence(room, user).child(ELEMENT, JitsiProtocolConstants.NAMESPACE);
+        return named == null
+                ? null
+                : named.children().stream()
+                        .filter(each -> "true".equals(each.attribute("val")))
+                        .map(each -> String.valueOf(each.attribute("name")))
+                        .toList();
+    }
+
+    /** Returns the permissions of a moderator whose token lists none. */
+    private List<String> ofModerator(BareJid room, Jid user) {
+        for (BareJid each : List.of(room, Objects.requireNonNullElse(breakout.main(room), room))) {
+
+            Row row = meetings().tables().get(INHERITED_TABLE, each + "/" + user.bare());
+            if (row != null) {
+                return new String(row.value(), StandardCharsets.UTF_8).lines().toList();
+            }
+        }
+        return OF_MODERATORS;
+    }
+
+    /** Nobody can grant a permission that they lack. */
+    @Override
+    public void onPromoted(Change.Builder change, BareJid room, Jid by, String promoted) {
+        List<String> own = Objects.requireNonNullElseGet(ofToken(room, by), () -> ofModerator(room, by));
+        String key = room + "/" + promoted;
+        boolean needsRow = !own.containsAll(OF_MODERATORS)
+                || !ofModerator(room, Jid.of(promoted)).equals(OF_MODERATORS);
+        if (needsRow && meetings().featureLevel() >= Cluster.LEVEL_INHERITED_PERMISSIONS) {
+            String names = OF_MODERATORS.stream().filter(own::contains).collect(Collectors.joining("\n"));
+            change.put(INHERITED_TABLE, key, names.getBytes(StandardCharsets.UTF_8));
+        }
     }
 
     /** Returns the error if the occupant lacks the permission, and otherwise null. It must be called on the node of its session. */
-    public static @Nullable StanzaError check(Rooms rooms, BareJid room, Occupant occupant, String permission) {
-        Element named =
-                rooms.additionsToPresence(room, occupant.jid()).child(ELEMENT, JitsiProtocolConstants.NAMESPACE);
-        if (named == null) {
-            return occupant.role() == Role.MODERATOR
+    public @Nullable StanzaError check(BareJid room, Occupant occupant, String permission) {
+        List<String> features = ofToken(room, occupant.jid());
+        if (features != null) {
+            return features.contains(permission)
                     ? null
-                    : StanzaError.of(Condition.FORBIDDEN, "only moderators may do this");
+                    : StanzaError.of(Condition.FORBIDDEN, "your token does not permit " + permission);
         }
-        boolean allowed = named.children().stream()
-                .anyMatch(each -> permission.equals(each.attribute("name")) && "true".equals(each.attribute("val")));
-        return allowed ? null : StanzaError.of(Condition.FORBIDDEN, "your token does not permit " + permission);
-    }
-
-    private @Nullable StanzaError check(BareJid room, Occupant occupant, String permission) {
-        return check(Objects.requireNonNull(rooms), room, occupant, permission);
+        if (occupant.role() != Role.MODERATOR) {
+            return StanzaError.of(Condition.FORBIDDEN, "only moderators may do this");
+        }
+        return ofModerator(room, occupant.jid()).contains(permission)
+                ? null
+                : StanzaError.of(
+                        Condition.FORBIDDEN, "the moderator who promoted you lacks the permission " + permission);
     }
 
     @Override
-    public List<Element> selfPresence(Occupant occupant) {
-        return occupant.role() == Role.MODERATOR && ofToken(occupant) == null ? List.of(OF_MODERATORS) : List.of();
+    public List<Element> selfPresence(BareJid room, Occupant occupant) {
+        if (occupant.role() != Role.MODERATOR
+                || Payload.of(occupant.presence()).hasChild(ELEMENT, JitsiProtocolConstants.NAMESPACE)) {
+            return List.of();
+        }
+        Element.Builder all = Element.of(ELEMENT, JitsiProtocolConstants.NAMESPACE);
+        for (String each : ofModerator(room, occupant.jid())) {
+            all.child(Element.of("p", JitsiProtocolConstants.NAMESPACE)
+                    .attribute("name", each)
+                    .attribute("val", "true")
+                    .build());
+        }
+        return List.of(all.build());
     }
 
     @Override
     public @Nullable StanzaError checkRequest(BareJid room, Occupant occupant, Iq request) {
-        Element dial = request.child("dial", "urn:xmpp:rayo:1");
+        DialRequest dial = DialRequest.in(request);
         Element recorder = request.child("jibri", "http://jitsi.org/protocol/jibri");
-        StanzaError error = dial == null ? null : dialling(room, occupant, dial);
-        return error != null || recorder == null ? error : recording(room, occupant, recorder);
-    }
-
-    /**
-     * Checks the permission for a dial-out request. The request may name only the occupant's own room, because the
-     * dial-out gateway joins whichever room is named without passing its lobby or giving its password.
-     */
-    private @Nullable StanzaError dialling(BareJid room, Occupant occupant, Element dial) {
-        for (Element header : dial.children()) {
-            if ("JvbRoomName".equalsIgnoreCase(header.attribute("name"))
-                    && !room.equals(Jid.parseWithEncodedTenant(String.valueOf(header.attribute("value"))))) {
-                return StanzaError.of(Condition.FORBIDDEN, "you may dial out only from your own meeting");
-            }
+        if ((dial != null || recorder != null) && request.children().size() > 1) {
+            // The focus could act on another child than the one that has been checked.
+            return StanzaError.of(Condition.BAD_REQUEST, "a request must have exactly one child element");
         }
-        return check(room, occupant, "jitsi_meet_transcribe".equals(dial.attribute("to")) ? SUBTITLES : CALLS);
+        if (dial != null) {
+            return dial.isFor(room)
+                    ? check(room, occupant, dial.isTranscription() ? SUBTITLES : CALLS)
+                    : StanzaError.of(Condition.FORBIDDEN, "you may dial out only from your own meeting");
+        }
+        return recorder == null ? null : recording(room, occupant, recorder);
     }
 
-    /**
-     * Checks the permission for a request to record or live-stream. A stop request need not say which of the two it
-     * stops, so the recording permission is accepted for any stop request.
-     */
+    @Override
+    public Iq request(BareJid room, Occupant occupant, Iq original) {
+        DialRequest dial = DialRequest.in(original);
+        if (dial == null) {
+            return original;
+        }
+        Element identity =
+                meetings().rooms().additionsToPresence(room, occupant.jid()).child("identity", Namespaces.CLIENT);
+        return Iq.of(original.type(), original.from(), original.to(), original.id(), dial.forwarded(room, identity));
+    }
+
+    /** Checks the permission to record or live-stream. Either suffices for a stop request that does not say which it stops. */
     private @Nullable StanzaError recording(BareJid room, Occupant occupant, Element request) {
-        if ("stop".equals(request.attribute("action")) && check(room, occupant, RECORDING) == null) {
+        String mode = request.attribute("recording_mode");
+        if (mode == null && "stop".equals(request.attribute("action")) && check(room, occupant, RECORDING) == null) {
             return null;
         }
-        return check(
-                room, occupant, "file".equalsIgnoreCase(request.attribute("recording_mode")) ? RECORDING : STREAMING);
+        return check(room, occupant, "file".equalsIgnoreCase(mode) ? RECORDING : STREAMING);
     }
 }

@@ -14,6 +14,8 @@ import org.trestle.feature.jitsi.JitsiServiceContext;
 import org.trestle.feature.jitsi.JsonMeetingData;
 import org.trestle.feature.jitsi.JsonMessage;
 import org.trestle.feature.jitsi.ParticipantServiceRequest;
+import org.trestle.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.feature.jitsi.permissions.PermissionsService;
 import org.trestle.feature.jitsi.polls.Poll.Voter;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomListener;
@@ -41,9 +43,14 @@ public final class PollService implements JitsiService {
     /** The maximum size of the earlier polls that a newcomer receives. Older ones are omitted. */
     private static final int MAX_STATE_CHARS = 256 << 10;
 
+    private final RoomMetadataService metadata;
     private @Nullable JitsiServiceContext meetings;
     private @Nullable JsonMeetingData ballots;
     private @Nullable JsonMeetingData data;
+
+    public PollService(RoomMetadataService metadata) {
+        this.metadata = metadata;
+    }
 
     @Override
     public String label() {
@@ -163,7 +170,11 @@ public final class PollService implements JitsiService {
 
     private void create(ParticipantServiceRequest request, Map<String, @Nullable Object> payload, String id) {
         Poll poll = Poll.of(payload, id, voter(request));
-        if (poll == null) {
+        StanzaError restricted = metadata.checkRestriction(
+                request.room(), request.sender(), "pollCreationRestricted", PermissionsService.POLLS);
+        if (restricted != null) {
+            request.refuse(restricted);
+        } else if (poll == null) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a poll must have a question and named answers"));
         } else if (poll(data().get(request.room()), id) != null) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "a poll with this ID already exists"));

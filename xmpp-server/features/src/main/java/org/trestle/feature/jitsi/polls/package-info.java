@@ -1,5 +1,5 @@
 /**
- * Polls at {@code polls.<domain>}. Any participant can create and answer them, and joining participants receive the
+ * Polls at {@code polls.<domain>}. Participants create and answer them, and joining participants receive the
  * earlier polls.
  */
 @NullMarked

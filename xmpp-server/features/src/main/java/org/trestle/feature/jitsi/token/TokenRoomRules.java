@@ -73,7 +73,7 @@ public record TokenRoomRules(
     }
 
     @Override
-    public @Nullable Affiliation affiliation(BareJid room, Jid user) {
+    public @Nullable Affiliation affiliationOnceAdmitted(BareJid room, Jid user) {
         TokenClaims claims = claimsFor(room, user);
         return claims != null && claims.isModerator() ? Affiliation.OWNER : null;
     }
@@ -99,6 +99,10 @@ public record TokenRoomRules(
                     added.add(before.child("identity", Namespaces.CLIENT));
                     added.add(before.child(TokenClaims.PERMISSIONS, TokenClaims.JITSI));
                 }
+            }
+            if (added.isEmpty() && access.claims(installation, user) != null) {
+                // An owner who has left can still promote others. Its token for another meeting permits nothing here.
+                added.add(Element.of(TokenClaims.PERMISSIONS, TokenClaims.JITSI).build());
             }
         }
         return Payload.of(content)

@@ -221,7 +221,7 @@ public final class RoomBroadcaster {
                 if (other.primary()
                         && !other.nick().equals(occupant.nick())
                         && live.isVisible(other)
-                        && rules.sees(live.address(), occupant.jid(), other.jid())) {
+                        && rules.seesPresence(live.address(), occupant.jid(), other.jid())) {
                     all.add(existingPresence(live, room, other, occupant));
                 }
             }
@@ -326,7 +326,7 @@ public final class RoomBroadcaster {
     }
 
     /** Returns the presence of an existing occupant as it is sent to a joining occupant. */
-    private static Presence existingPresence(LiveRoom live, Room room, Occupant occupant, Occupant by) {
+    private Presence existingPresence(LiveRoom live, Room room, Occupant occupant, Occupant by) {
         OccupantPresenceCache.CachedPresence cachedPresence = live.presenceCache()
                 .of(occupant, room.affiliation(occupant.jid()), each -> cachedPresence(live, room, each));
         boolean showJid = room.config().nonAnonymous() || by.role() == Role.MODERATOR;
@@ -339,13 +339,14 @@ public final class RoomBroadcaster {
                 showJid ? cachedPresence.withJid() : cachedPresence.withoutJid());
     }
 
-    private static OccupantPresenceCache.CachedPresence cachedPresence(LiveRoom live, Room room, Occupant occupant) {
+    private OccupantPresenceCache.CachedPresence cachedPresence(LiveRoom live, Room room, Occupant occupant) {
         Affiliation affiliation = room.affiliation(occupant.jid());
         Element id = OccupantIds.element(live.occupantId(room, occupant));
+        byte[] content = store.rules(live).presenceForOthers(occupant.presence());
         Payload[] existingPresence = new Payload[2];
         for (int i = 0; i < existingPresence.length; i++) {
             Element item = item(occupant, affiliation, i == 0, Reason.NONE, NOT_RENAMED);
-            existingPresence[i] = MucElements.with(occupant.presence(), MucElements.user(item, List.of(), null), id);
+            existingPresence[i] = MucElements.with(content, MucElements.user(item, List.of(), null), id);
         }
         return new OccupantPresenceCache.CachedPresence(
                 occupant, affiliation, live.occupantJid(occupant.nick()), existingPresence[0], existingPresence[1]);
@@ -437,7 +438,7 @@ public final class RoomBroadcaster {
         RoomRules rules = store.rules(live);
         return to -> {
             boolean own = to.nick().equals(occupant.nick());
-            if (!own && !rules.sees(live.address(), to.jid(), occupant.jid())) {
+            if (!own && !rules.seesPresence(live.address(), to.jid(), occupant.jid())) {
                 return null;
             }
             boolean showJid = open || own || to.role() == Role.MODERATOR;
@@ -453,9 +454,10 @@ public final class RoomBroadcaster {
                 Element x = MucElements.user(item(occupant, affiliation, showJid, reason, renamed), all, more);
                 List<Element> added = new ArrayList<>(id == null ? List.of(x) : List.of(x, id));
                 if (own) {
-                    added.addAll(rules.selfPresence(occupant));
+                    added.addAll(rules.selfPresence(live.address(), occupant));
                 }
-                payload = MucElements.with(content, added.toArray(Element[]::new));
+                payload = MucElements.with(
+                        own ? content : rules.presenceForOthers(content), added.toArray(Element[]::new));
                 payloads[variant] = payload;
             }
             return new Presence(type, to.jid(), from, null, null, payload);

@@ -61,8 +61,7 @@ public interface RoomRules {
     }
 
     /**
-     * Returns whether the user is a service account, which owns every room, needs no password and does not count
-     * towards the occupant limit.
+     * Returns whether the user is a service account, which needs no password and does not count towards the occupant limit.
      */
     default boolean isServiceAccount(Jid user) {
         return false;
@@ -89,7 +88,15 @@ public interface RoomRules {
         return false;
     }
 
-    /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
+    /** Returns the affiliation that the user gets after passing the room's lobby, password and bans, or null for no change. */
+    default @Nullable Affiliation affiliationOnceAdmitted(BareJid room, Jid user) {
+        return null;
+    }
+
+    /** Called when {@code by} makes the user with this bare JID a moderator. The rules may add writes to {@code change}. */
+    default void onPromoted(Change.Builder change, BareJid room, Jid by, String promoted) {}
+
+    /** Returns the affiliation that replaces the stored one before the user's join is checked, or null to keep that one. */
     default @Nullable Affiliation affiliation(BareJid room, Jid user) {
         return null;
     }
@@ -116,8 +123,23 @@ public interface RoomRules {
     }
 
     /** Returns the elements that are added only to the occupant's self-presence. */
-    default List<Element> selfPresence(Occupant user) {
+    default List<Element> selfPresence(BareJid room, Occupant user) {
         return List.of();
+    }
+
+    /** Returns the part of an occupant's stored presence that the other occupants receive. */
+    default byte[] presenceForOthers(byte[] stored) {
+        return stored;
+    }
+
+    /** Returns the error if the occupant may not send this groupchat message, and otherwise null. */
+    default @Nullable StanzaError checkMessage(BareJid room, Occupant user, Message message) {
+        return null;
+    }
+
+    /** Returns a request that has passed {@link #checkRequest} in the form in which it is forwarded. */
+    default Iq request(BareJid room, Occupant user, Iq original) {
+        return original;
     }
 
     /** Returns the error if the occupant may not send this request to another occupant, and otherwise null. */
@@ -135,9 +157,14 @@ public interface RoomRules {
         return original;
     }
 
-    /** Returns whether {@code receiver} gets the presence and messages of {@code other}. */
+    /** Returns whether {@code receiver} gets any stanzas of {@code other}. */
     default boolean sees(BareJid room, Jid receiver, Jid other) {
         return true;
+    }
+
+    /** Returns whether {@code receiver} also gets the presence and the real JID of {@code other}. */
+    default boolean seesPresence(BareJid room, Jid receiver, Jid other) {
+        return sees(room, receiver, other);
     }
 
     /**

@@ -134,8 +134,11 @@ final class InviteAndAffiliationMessages {
     Message invitation(LiveRoom live, Room room, Jid from, Element invite, Jid to) {
         Element.Builder forwarded = forwarded(live, invite, visibleAddress(live, room, from, to));
         Element.Builder x = Element.of("x", MucElements.USER).child(forwarded.build());
+        // A user who is admitted from a meeting's lobby needs no password, and could use it to return after a kick.
         String password =
-                room.config().password().isEmpty() ? null : room.config().password();
+                room.config().password().isEmpty() || store.rules(live).areMeetings()
+                        ? null
+                        : room.config().password();
         if (password != null) {
             x.child("password", password);
         }

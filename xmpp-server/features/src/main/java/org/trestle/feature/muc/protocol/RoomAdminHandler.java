@@ -67,7 +67,9 @@ final class RoomAdminHandler {
             boolean open = room.config().nonAnonymous() && (here != null || own == Affiliation.MEMBER);
             boolean lists = own != Affiliation.OUTCAST
                     && room.privacy().listsMembersFor(own, here == null ? Role.NONE : here.role());
-            boolean known = of != Affiliation.OUTCAST && (open || (of == Affiliation.MEMBER && lists));
+            boolean known = of != Affiliation.OUTCAST
+                    && !store.rules(live).areMeetings()
+                    && (open || (of == Affiliation.MEMBER && lists));
             RoomException.when(
                     !own.atLeast(Affiliation.ADMIN) && !known,
                     Condition.FORBIDDEN,
@@ -134,6 +136,7 @@ final class RoomAdminHandler {
         Occupant here = live.occupantOf(session);
         Affiliation own = room.affiliation(requester);
         Edit edit = new Edit(live, room, here == null ? "" : here.nick());
+        Set<String> promoted = new HashSet<>();
         for (Element item : query.children()) {
             RoomException.when(
                     !item.is("item", MucElements.ADMIN),
@@ -179,11 +182,27 @@ final class RoomAdminHandler {
                         Condition.FORBIDDEN,
                         "only moderators may change roles");
                 edit.role(own, target, to, reasonText);
+                if (to == Role.MODERATOR && target.role() != to) {
+                    promoted.add(target.jid().bare().toString());
+                }
             }
         }
         store.limits().checkAffiliations(live, requester, room, edit.room);
+        promoted.addAll(newModerators(room, edit.room));
+        promoted.forEach(each -> store.rules(live).onPromoted(edit.change, live.address(), requester, each));
         outgoing.addAll(notices.affiliations(live, room, edit.room, requester));
         return edit.change();
+    }
+
+    /** Returns the bare JIDs whose new affiliation makes them moderators. */
+    static List<String> newModerators(Room before, Room now) {
+        return now.affiliations().entrySet().stream()
+                .filter(each -> each.getValue().atLeast(Affiliation.ADMIN))
+                .map(Map.Entry::getKey)
+                .filter(each -> !before.affiliations()
+                        .getOrDefault(each, Affiliation.NONE)
+                        .atLeast(Affiliation.ADMIN))
+                .toList();
     }
 
     /** Changes an affiliation on behalf of the room. {@code more} adds further writes to the same change. */

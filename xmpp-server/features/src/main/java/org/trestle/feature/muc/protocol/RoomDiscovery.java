@@ -155,7 +155,7 @@ final class RoomDiscovery {
                     .filter(live::isVisible)
                     .filter(other -> requester == null
                             || other.nick().equals(requester.nick())
-                            || rules.sees(live.address(), requester.jid(), other.jid()))
+                            || rules.seesPresence(live.address(), requester.jid(), other.jid()))
                     .toList()) {
                 query.child(Element.of("item", ITEMS)
                         .attribute("jid", live.occupantJid(each.nick()).toString())

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.muc.commit.RoomCommitter;
+import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
@@ -91,6 +92,14 @@ final class RoomIqHandler {
     private void handleRoomRequest(Iq iq, Element request, LiveRoom live, ConnectedPeer sender) throws RoomException {
         Jid requester = RoomStanzaDispatcher.from(iq);
         boolean get = iq.type() == Iq.Type.GET;
+        if (request.is("query", MucElements.ADMIN) || request.is("query", MucElements.OWNER)) {
+            // The stored affiliation is that of the last join. The user may have lost it in the main room since.
+            Affiliation current = store.rules(live).affiliation(live.address(), requester);
+            RoomException.when(
+                    current != null && !current.atLeast(Affiliation.ADMIN),
+                    Condition.FORBIDDEN,
+                    "only moderators of the meeting may do this");
+        }
         if (get && request.is("query", RoomDiscovery.INFO)) {
             RoomException.when(
                     store.rules(live).areMeetings() && live.occupantOf(store.sessionOf(iq, sender)) == null,
@@ -215,7 +224,8 @@ final class RoomIqHandler {
             store.rules(live)
                     .beforeRequest(live.address(), own, receiver, iq)
                     .forEach(each -> router.route(each, null));
-            RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), marked(passed, own), sender));
+            Iq request = store.rules(live).request(live.address(), own, passed);
+            RoomException.ifPresent(router.routeOnBehalfOf(own.jid(), marked(request, own), sender));
         } else {
             router.route(toRequester(passed, live.sessions(receiver.nick())), sender);
         }

@@ -110,6 +110,7 @@ final class RoomMessageHandler {
                 sender.role() == Role.VISITOR,
                 Condition.FORBIDDEN,
                 "only occupants with voice may send messages to this room");
+        RoomException.ifPresent(store.rules(live).checkMessage(live.address(), sender, message));
         byte[] content = MucElements.sanitizedContent(message);
         String id = message.id();
         String lang = message.lang();

@@ -183,6 +183,8 @@ final class RoomOwnerHandler {
                             notifications.forEach(each -> events.add(RoomEvent.notification(now, occupant, each))));
         }
         adminHandler.apply(change, live, before, now, events);
+        RoomAdminHandler.newModerators(before, now)
+                .forEach(each -> store.rules(live).onPromoted(change, live.address(), by, each));
         // After a change of the privacy settings, publish the list of events even if it is empty. When the nodes apply
         // this write, they broadcast which occupants have become visible or hidden.
         if (!events.isEmpty() || !now.privacy().equals(before.privacy())) {

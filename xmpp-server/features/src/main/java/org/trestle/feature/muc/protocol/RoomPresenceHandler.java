@@ -164,6 +164,10 @@ public final class RoomPresenceHandler {
                 // A non-member who was admitted by password becomes a member.
                 room = room.with(from.bare().toString(), Affiliation.MEMBER);
             }
+            Affiliation granted = rules.affiliationOnceAdmitted(live.address(), from);
+            if (granted != null && granted != room.affiliation(from)) {
+                room = room.with(from.bare().toString(), granted);
+            }
         }
         Occupant holder = live.byNickname(nick);
         // Find an old session that this join replaces. A client can reconnect with the same full JID before the room
@@ -214,11 +218,10 @@ public final class RoomPresenceHandler {
     }
 
     /**
-     * Returns the room with the joining user's affiliation set as the {@link RoomRules} require. A service account
-     * becomes an owner.
+     * Returns the room with the joining user's affiliation set as the {@link RoomRules} require.
      */
     private static Room withRuleAffiliation(RoomRules rules, LiveRoom live, Room room, Jid from) {
-        Affiliation due = rules.isServiceAccount(from) ? Affiliation.OWNER : rules.affiliation(live.address(), from);
+        Affiliation due = rules.affiliation(live.address(), from);
         return due == null || due == room.affiliation(from)
                 ? room
                 : room.with(from.bare().toString(), due);
@@ -273,10 +276,14 @@ public final class RoomPresenceHandler {
                 Condition.REGISTRATION_REQUIRED,
                 "only members may join this room");
         RoomException.when(
-                !config.password().isEmpty() && affiliation != Affiliation.OWNER && !passwordMatches && !either,
+                !config.password().isEmpty()
+                        && affiliation != Affiliation.OWNER
+                        && !passwordMatches
+                        && !either
+                        && !rules.isServiceAccount(from),
                 Condition.NOT_AUTHORIZED,
                 "the password for this room is missing or wrong");
-        if (config.maxOccupants() > 0 && live.byNickname(nick) == null && !isAdmin) {
+        if (config.maxOccupants() > 0 && live.byNickname(nick) == null && !isAdmin && !rules.isServiceAccount(from)) {
             OccupantSnapshot occupants = live.snapshot();
             long free = config.maxOccupants()
                     - occupants.all().stream()

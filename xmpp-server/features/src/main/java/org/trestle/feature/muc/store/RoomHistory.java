@@ -215,8 +215,16 @@ public final class RoomHistory {
      */
     public List<ArchivedMessage> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
         return visibleTo(live, reader).stream()
-                .map(each -> archived(live, room, each.id(), each.stored(), moderates))
+                .map(each ->
+                        archived(live, room, each.id(), withoutHiddenSender(live, reader, each.stored()), moderates))
                 .toList();
+    }
+
+    private HistoryEntry withoutHiddenSender(LiveRoom live, Jid reader, HistoryEntry stored) {
+        return stored.sender().isEmpty()
+                        || store.rules(live).seesPresence(live.address(), reader, Jid.of(stored.sender()))
+                ? stored
+                : new HistoryEntry(stored.message(), "", false, stored.tombstone(), stored.archiveId());
     }
 
     /**

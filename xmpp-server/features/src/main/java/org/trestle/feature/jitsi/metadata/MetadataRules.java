@@ -4,25 +4,32 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.trestle.feature.jitsi.JitsiServiceContext;
 import org.trestle.feature.jitsi.JsonMeetingData;
 import org.trestle.feature.jitsi.JsonMessage;
+import org.trestle.feature.jitsi.permissions.PermissionsService;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
+import org.trestle.protocol.stanza.ElementFilter;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
 
 /**
  * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
- * because the client does not request them separately.
+ * because the client does not request them separately. These rules also enforce the metadata's restriction of the chat.
  */
-record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext meetings, JsonMeetingData data)
+record MetadataRules(RoomMetadataService service, JitsiServiceContext meetings, JsonMeetingData data)
         implements RoomRules {
+    /** Jitsi's client shows a body of any namespace. */
+    private static final ElementFilter BODY = new ElementFilter(List.of("body"), element -> true);
 
     @Override
     public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
@@ -36,6 +43,13 @@ record MetadataOnJoinSender(RoomMetadataService service, JitsiServiceContext mee
             services(json, newcomer.jid());
             json.writeEndObject();
         }));
+    }
+
+    @Override
+    public @Nullable StanzaError checkMessage(BareJid room, Occupant user, Message message) {
+        return BODY.isIn(message.content())
+                ? service.checkRestriction(room, user, "groupChatRestricted", PermissionsService.CHAT)
+                : null;
     }
 
     private void services(JsonGenerator json, Jid participant) throws IOException {
