@@ -78,7 +78,8 @@ record JitsiReport(
         }
 
         private String format() {
-            return "bridge " + name + ": " + state + ", on " + node + (stress == null ? "" : ", stress " + stress);
+            return "bridge " + name + ": " + state + ", connected to " + node
+                    + (stress == null ? "" : ", stress " + stress);
         }
     }
 
