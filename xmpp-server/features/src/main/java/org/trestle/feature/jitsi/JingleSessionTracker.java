@@ -34,9 +34,11 @@ final class JingleSessionTracker implements RoomRules {
 
     private final Cluster cluster;
     private final Rooms rooms;
+    private final FocusFailover failover;
     private final BackgroundTaskHealth health;
 
-    JingleSessionTracker(FeatureServices services, Rooms rooms) {
+    JingleSessionTracker(FeatureServices services, Rooms rooms, FocusFailover failover) {
+        this.failover = failover;
         this.cluster = services.cluster();
         this.rooms = rooms;
         this.health = new BackgroundTaskHealth("jitsi-session-tracking", services.registry());
@@ -58,6 +60,26 @@ final class JingleSessionTracker implements RoomRules {
         return earlier[0].equals(sender.session())
                 ? List.of()
                 : List.of(terminate(room.withResource(sender.nick()), receiver.jid(), earlier[1]));
+    }
+
+    /**
+     * Confirms the termination of a session whose focus has ended. A client sends it when it has lost its video bridge too,
+     * and would reload its page after any error. The next focus offers a new session in any case.
+     */
+    @Override
+    public boolean confirmsRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+        Row row = receiver.nick().equals(JitsiProtocolConstants.FOCUS_NICK)
+                ? cluster.tables().get(TABLE, room + "/" + sender.nick())
+                : null;
+        if (row == null) {
+            return false;
+        }
+        String[] offer = new String(row.value(), StandardCharsets.UTF_8).split("\n", 2);
+        boolean hasEnded = !offer[0].equals(receiver.session()) || failover.awaitsSuccessor(receiver);
+        Element jingle = hasEnded ? request.child("jingle", JitsiProtocolConstants.JINGLE) : null;
+        return jingle != null
+                && "session-terminate".equals(jingle.attribute("action"))
+                && offer[1].equals(jingle.attribute("sid"));
     }
 
     /** Stores an offer without delaying it, and deletes the rows of the participants who have left. */

@@ -75,7 +75,7 @@ public final class JitsiFeature implements Feature {
         FocusFailover failover = new FocusFailover(context, rooms, installations);
         context.untilClosed(failover::close);
         List<RoomRules> inMeetings =
-                new ArrayList<>(List.of(failover, new JingleSessionTracker(context.services(), rooms)));
+                new ArrayList<>(List.of(failover, new JingleSessionTracker(context.services(), rooms, failover)));
         services.forEach(each -> inMeetings.add(each.inMeetings()));
         context.untilClosed(installations.follow(
                 () -> byDomain = rules(installations, tables, rooms, tokens, inMeetings, dispatcher)));

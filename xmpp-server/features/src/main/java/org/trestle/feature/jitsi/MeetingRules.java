@@ -146,6 +146,11 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
+    public boolean confirmsRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+        return serviceRules.stream().anyMatch(each -> each.confirmsRequest(room, sender, receiver, request));
+    }
+
+    @Override
     public List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
         return all(each -> each.beforeRequest(room, sender, receiver, request));
     }

@@ -275,6 +275,39 @@ final class FocusFailoverTest {
     }
 
     @Test
+    void theServerConfirmsTheEndOfAMediaSessionWhoseFocusHasEnded() throws Exception {
+        offer(meet.focus, bob, "a");
+        received(meet.focus);
+        bob.send(terminate("a"));
+        meet.focus.send(meet.focus.expectIq(Iq.Type.SET, "a").result());
+        bob.expectIq(Iq.Type.RESULT, "a");
+
+        Peer next = failOver();
+        bob.send(terminate("a")).expectIq(Iq.Type.RESULT, "a");
+        bob.send(terminate("unknown")).expectError(Condition.RECIPIENT_UNAVAILABLE, FOCUS.toString());
+        join(next, ROOM, "focus");
+        received(bob);
+        bob.send(terminate("a")).expectIq(Iq.Type.RESULT, "a");
+
+        offer(next, bob, "b");
+        received(next);
+        bob.send(terminate("b"));
+        next.expectIq(Iq.Type.SET, "b");
+    }
+
+    private static Iq terminate(String sid) {
+        return Iq.of(
+                Iq.Type.SET,
+                null,
+                FOCUS,
+                sid,
+                Element.of("jingle", JitsiProtocolConstants.JINGLE)
+                        .attribute("action", "session-terminate")
+                        .attribute("sid", sid)
+                        .build());
+    }
+
+    @Test
     void theMediaSessionsOfFormerParticipantsAreDeleted() throws Exception {
         offer(meet.focus, bob, "a");
         bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, ROOM.withResource(nick(bob))));

@@ -147,6 +147,11 @@ public interface RoomRules {
         return null;
     }
 
+    /** Returns whether the room answers a request with an empty result, instead of forwarding it. */
+    default boolean confirmsRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
+        return false;
+    }
+
     /** Called when a request is forwarded between occupants. Returns the stanzas that the server sends ahead of it. */
     default List<Stanza> beforeRequest(BareJid room, Occupant sender, Occupant receiver, Iq request) {
         return List.of();

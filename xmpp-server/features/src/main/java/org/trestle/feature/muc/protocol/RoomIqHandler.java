@@ -201,7 +201,8 @@ final class RoomIqHandler {
                         && !store.rules(live).sees(live.address(), receiver.jid(), own.jid()),
                 Condition.ITEM_NOT_FOUND,
                 "no occupant has this nickname");
-        if (receiver.nick().equals(own.nick()) && isConfirmed(iq)) {
+        if ((receiver.nick().equals(own.nick()) && isConfirmed(iq))
+                || (iq.isRequest() && store.rules(live).confirmsRequest(live.address(), own, receiver, iq))) {
             reply(iq, sender);
             return;
         }
