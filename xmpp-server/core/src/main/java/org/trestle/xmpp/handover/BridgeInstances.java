@@ -2,6 +2,7 @@ package org.trestle.xmpp.handover;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -177,6 +178,14 @@ public final class BridgeInstances {
 
     static String of(ComponentConnectionEntry connection) {
         return idOf(ConnectorSessions.sessionOf(connection.domain(), connection.connection()));
+    }
+
+    /** Completes when the nodes at which a bridge's stanzas can arrive have applied what this one has. It never fails. */
+    CompletionStage<Void> appliedAtBridge(String domain) {
+        return cluster.tables()
+                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream()
+                        .anyMatch(each -> each.node().equals(node)))
+                .exceptionally(unavailable -> null);
     }
 
     /** Returns false if what was sent over a connection may have been lost with it. */

@@ -298,7 +298,8 @@ final class CallRecord {
         seat.grantedAffiliation = status.affiliation();
     }
 
-    private void admit(Seat seat, Muc.Status status, String at) {
+    /** Notes what the confirmation of a new participant shows about the room. */
+    private void updateSettings(Seat seat, Muc.Status status, String at) {
         boolean isFirst = seats().stream().noneMatch(Seat::isPresent);
         if (status.isNewRoom() || (isFirst && !(hasHome && settings.applyTo(seat, status)))) {
             settings = new CallSettings();
@@ -313,12 +314,19 @@ final class CallRecord {
         if (seat.hasKnownJoin() && !settings.joinPassword.equals(seat.password)) {
             settings.joinPassword = "";
         }
+        settings.isUnlocked |= !status.isNewRoom();
+        settings.onAffiliation(seat.user, status.affiliation());
+    }
+
+    private void admit(Seat seat, Muc.Status status, String at) {
+        // An instance without the settings gets no joins, so it has answered one from before its failure.
+        if (!hasHome || !settings.isMissingAt(CallPlacement.withoutRepetition(at))) {
+            updateSettings(seat, status, at);
+        }
         if (!status.role().isEmpty()) {
             // A handover repeats an occupant's join, and the bridge then offers it new sessions.
             directSessions.values().removeIf(each -> each.peer().bare().equals(seat.user.bare()));
         }
-        settings.isUnlocked |= !status.isNewRoom();
-        settings.onAffiliation(seat.user, status.affiliation());
         seat.order = seats().stream().mapToLong(each -> each.order).max().orElse(0) + 1;
         seat.state = Seat.State.PRESENT;
         seat.role = status.role();

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -89,16 +88,7 @@ public final class CallRecorder {
      */
     public @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {
         CompletableFuture<?> committed = directSessions.onInitiation(request, address, peer, session);
-        return committed == null ? null : committed.thenCompose(done -> appliedAtBridge(address.domain()));
-    }
-
-    /** Completes when the nodes at which a bridge's stanzas can arrive have applied what this one has. It never fails. */
-    private CompletionStage<Void> appliedAtBridge(String domain) {
-        Cluster cluster = instances.pools().cluster();
-        return cluster.tables()
-                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream()
-                        .anyMatch(each -> each.node().equals(node)))
-                .exceptionally(unavailable -> null);
+        return committed == null ? null : committed.thenCompose(done -> instances.appliedAtBridge(address.domain()));
     }
 
     /** Records an accepted change of the settings before its sender learns of it. Returns null for any other stanza. */
@@ -165,8 +155,8 @@ public final class CallRecorder {
         boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
         return isFree || admits(sender)
                 ? record(request, call, sender)
-                        .thenCompose(
-                                isRecorded -> appliedAtBridge(call.domain()).thenApply(applied -> isRecorded))
+                        .thenCompose(isRecorded ->
+                                instances.appliedAtBridge(call.domain()).thenApply(applied -> isRecorded))
                         .thenApply(isRecorded -> isRecorded ? Optional.empty() : Optional.of(CALL_IS_FULL))
                 : CompletableFuture.completedFuture(Optional.of(SENDER_IS_LIMITED));
     }

@@ -26,7 +26,7 @@ import org.trestle.protocol.xml.Element;
  * Rebuilds one call on a successor, over one connection on this node. The successor gets, in this order:
  *
  * <ol>
- *   <li>The departure of everybody whom it may know and who is not a participant.
+ *   <li>The departure of everybody whom it may know and who is not a participant, and the settings of a persistent room.
  *   <li>The join of the first moderator, or of the oldest participant if there is none. The next step waits for the answer.
  *   <li>The requests that restore the settings. The next step waits for their results.
  *   <li>The other joins. The call is then open for the users' stanzas.
@@ -91,6 +91,7 @@ final class CallReplay {
         if (!hasSentDepartures) {
             hasSentDepartures = true;
             record.seats().stream().filter(seat -> needsDeparture(record, seat)).forEach(this::sendDeparture);
+            updateStoredRoom(record);
         }
         List<Seat> participants = record.participants();
         if (removeLost(record, participants)) {
@@ -107,6 +108,19 @@ final class CallReplay {
                 sendJoins(record, unsent(participants), Integer.MAX_VALUE));
         return record.seats().stream()
                 .anyMatch(seat -> seat.isAwaitedBy(successor) || seat.hasOtherRole() || isWaitingElsewhere(seat));
+    }
+
+    /** A successor that has had the room before would judge the first join by outdated settings. Any other refuses these requests. */
+    private void updateStoredRoom(CallRecord record) {
+        CallSettings settings = record.settings();
+        OwnerVisit owner = OwnerVisit.of(record);
+        if (owner != null
+                && settings.isPersistent()
+                && settings.isCreationSeen
+                && !record.isOpenAt(successor)
+                && !record.participants().isEmpty()) {
+            settings.restoration(owner.seat(false), List.of()).forEach(each -> sendRequest(each.from(), each.query()));
+        }
     }
 
     private boolean needsDeparture(CallRecord record, Seat seat) {

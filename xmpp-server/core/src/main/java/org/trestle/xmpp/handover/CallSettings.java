@@ -72,7 +72,7 @@ final class CallSettings {
         return owner() != null && !Set.of("0", "false").contains(value(PERSISTENT));
     }
 
-    private boolean isPersistent() {
+    boolean isPersistent() {
         return outlastsCalls || Set.of("1", "true").contains(value(PERSISTENT));
     }
 

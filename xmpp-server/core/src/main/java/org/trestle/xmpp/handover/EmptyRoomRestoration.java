@@ -79,7 +79,8 @@ final class EmptyRoomRestoration {
     /** Completes when the record names the instance as the keeper of the settings. The message of a failure is the reason. */
     CompletableFuture<Void> run() {
         return records.update(call, record -> record.beginVisit(instance))
-                .thenCompose(begun -> {
+                .thenCompose(begun -> instances.appliedAtBridge(call.domain()))
+                .thenCompose(applied -> {
                     output.accept(visit.join());
                     return await(List.of(JOIN));
                 })

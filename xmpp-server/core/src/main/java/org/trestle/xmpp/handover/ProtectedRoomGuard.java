@@ -104,7 +104,8 @@ public final class ProtectedRoomGuard {
         }
         if (placement != null
                 && !placement.formers().isEmpty()
-                && !record.participants().isEmpty()) {
+                && !record.participants().isEmpty()
+                && !record.isOpenAt(instances.idAt(call, session))) {
             return CompletableFuture.failedFuture(new StanzaErrorException(BridgeHandover.NOT_READY));
         }
         return request(call, session).thenCompose(failure -> {

@@ -232,6 +232,19 @@ final class CallRestorationTest extends BridgeHandoverFixture {
     }
 
     @Test
+    void aCallContinuesOnAnInstanceThatHasStoredAnEarlierPassword() throws Exception {
+        meet(Kind.STANDARD, "ann", "ben");
+        configure("ann", "persistentroom", "1");
+        configure("ann", "roomsecret", "old");
+        FakeCallProgram first = program;
+        switchTo("b", newProgram());
+        configure("ann", "roomsecret", "new");
+        first.roles.clear();
+        switchTo("a", first);
+        assertEquals("participants taken back: 2 of 2", report().summary());
+    }
+
+    @Test
     void aRoomThatWasNeverUnlockedStaysLocked() throws Exception {
         meet(Kind.STANDARD);
         join("ann");

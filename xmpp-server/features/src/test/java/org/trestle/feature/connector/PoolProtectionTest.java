@@ -18,6 +18,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.placement.AddressHome;
 
 /** A protected room of a pool never opens without its protection, also if it moves while it is empty. */
 @Tag("slow")
@@ -150,6 +151,32 @@ final class PoolProtectionTest extends PoolFixture {
         first.stop();
 
         assertAnswer(eve, "", "has not seen all of its settings");
+    }
+
+    @Test
+    void aLateConfirmationFromAnotherInstanceDoesNotReplaceTheRecord() throws Exception {
+        protect("1");
+        leave(ann, "room");
+        first.stop();
+        second.room.handle(Presence.of(Presence.Type.AVAILABLE, ben.jid, Jid.of(call("room") + "/ben"), JOIN));
+        second.room.remove("ben");
+        pass(1);
+
+        assertAnswer(eve, "sesame", "forbidden");
+    }
+
+    @Test
+    void persistentRoomsLimitTheirCreatorAndAreNeverForgotten() throws Exception {
+        protect("1");
+        leave(ann, "room");
+        pass(40);
+        AddressHome home = pools.homes().find(call("room"));
+        TestCluster.await(pools.homes().putIfIdle(home.afterCall("a", home.protection(), 17 << 20, home.used())));
+        pass(7);
+
+        join(ann, "another");
+        assertTrue(received(ann).contains("cannot remember another room"));
+        assertAnswer(ann, "sesame", "owner");
     }
 
     private Instance start(String name) throws Exception {
