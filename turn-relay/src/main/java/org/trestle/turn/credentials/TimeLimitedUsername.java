@@ -3,6 +3,8 @@ package org.trestle.turn.credentials;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Hmac;
 
@@ -19,6 +21,9 @@ import org.trestle.base.crypto.Hmac;
  * issuer can interpret that reference. Quotas and the revocation of a user apply to the name without it. The
  * reference may be followed by {@code /for=} and a {@link RelayShare}.
  *
+ * <p>The other forms that coturn accepts are valid too: {@code name:expiry}, and an expiry without a name.
+ *
+ * @param name empty if the issuer does not name its users
  * @param generation 0 if the username contains no generation
  * @param login empty if the username refers to no login
  * @param share empty if the user may use the whole relay
@@ -27,6 +32,11 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
     private static final int MAX_DIGITS = 12;
     private static final String LOGIN_MARKER = "/login=";
     private static final String SHARE_MARKER = "/for=";
+
+    /** These forms need the digits of a plausible date, so that a mistyped static user is still reported as unknown. */
+    private static final Pattern NAME_FIRST = Pattern.compile("(.*):(\\d{10,12})(?:\\D.*)?");
+
+    private static final Pattern EXPIRY_WITH_SUFFIX = Pattern.compile("(\\d{10,12})[^\\d;:][^:]*");
 
     public TimeLimitedUsername(Instant expiry, long generation, String name) {
         this(expiry, generation, name, "", "");
@@ -40,7 +50,7 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
         long expiry = number(semicolon < 0 ? head : head.substring(0, semicolon));
         long generation = semicolon < 0 ? 0 : number(head.substring(semicolon + 1));
         if (expiry < 0 || generation < 0 || (semicolon >= 0 && colon < 0)) {
-            return null;
+            return parseOtherForm(username);
         }
         String name = colon < 0 ? "" : username.substring(colon + 1);
         int marker = name.lastIndexOf(LOGIN_MARKER);
@@ -52,6 +62,18 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
                 marker < 0 ? name : name.substring(0, marker),
                 loginAndShare[0],
                 loginAndShare.length > 1 ? loginAndShare[1] : "");
+    }
+
+    /** Like coturn, this ignores what follows the digits of the expiry, such as the fraction of a second. */
+    private static @Nullable TimeLimitedUsername parseOtherForm(String username) {
+        Matcher named = NAME_FIRST.matcher(username);
+        if (named.matches()) {
+            return new TimeLimitedUsername(Instant.ofEpochSecond(number(named.group(2))), 0, named.group(1));
+        }
+        Matcher unnamed = EXPIRY_WITH_SUFFIX.matcher(username);
+        return unnamed.matches()
+                ? new TimeLimitedUsername(Instant.ofEpochSecond(number(unnamed.group(1))), 0, "")
+                : null;
     }
 
     /** Returns the login in a text from a relay of release 1.1, which takes the share for a part of the login. */

@@ -141,8 +141,8 @@ final class AllocateHandler {
     }
 
     private void allocate(AuthenticatedRequest request, AllocateRequest parsed) {
-        Principal account = request.proof().user().payer();
         TransportAddress client = request.leg().fiveTuple().client();
+        Principal account = request.proof().user().payerAt(client);
         PortReservations.ClaimedSocket reserved = null;
         if (parsed.hasToken) {
             reserved = reserved(request, account.name());
@@ -260,8 +260,8 @@ final class AllocateHandler {
      * reservation counts against the user's quota like an allocation, so that one user cannot reserve all ports.
      */
     private @Nullable RelayRefusal openPair(Allocation allocation, AddressFamily family) {
-        Principal account = allocation.user().payer();
         TransportAddress client = allocation.openedFrom();
+        Principal account = allocation.user().payerAt(client);
         RelayRefusal full = dependencies.quotas().acquire(account, client);
         if (full != null) {
             return full;

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.TransportAddress;
+import org.trestle.base.budget.Principal;
 import org.trestle.turn.relay.RelayCounters.Count;
 
 /** Holds the allocations of one relay and manages their life cycle. */
@@ -40,11 +41,13 @@ final class AllocationTable {
      */
     Allocation create(AuthenticatedRequest request) {
         long rate = dependencies.settings().bytesPerSecond();
+        Principal payer =
+                request.proof().user().payerAt(request.leg().fiveTuple().client());
         return new Allocation(
                 IDS.incrementAndGet(),
                 request,
                 BandwidthLimiter.of(rate),
-                dependencies.quotas().bandwidth(request.proof().user().account()),
+                dependencies.quotas().bandwidth(payer.name()),
                 dependencies.clock().epochMillis());
     }
 
@@ -91,7 +94,7 @@ final class AllocationTable {
         endpoints.close(allocation.ipv6);
         endpoints.close(allocation.listener);
         detach(allocation);
-        dependencies.quotas().release(allocation.user().payer(), allocation.openedFrom());
+        dependencies.quotas().release(allocation.user().payerAt(allocation.openedFrom()), allocation.openedFrom());
         counters.add(Count.ALLOCATIONS_NOW, -1);
         counters.add(allocation.leg.fiveTuple().transport(), -1);
         dependencies.events().closed(last, reason);

@@ -42,7 +42,7 @@ public final class PerAddressLimiter {
         return counts.size();
     }
 
-    private static TransportAddress keyOf(TransportAddress client) {
+    static TransportAddress keyOf(TransportAddress client) {
         return new TransportAddress(client.high(), client.isIpv4() ? client.low() : 0, 0);
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.turn.relay;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.TransportAddress;
 import org.trestle.base.budget.Principal;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
@@ -65,8 +66,19 @@ public interface RelayCredentials {
             return new KnownUser(username, Principal.component(username), List.of(key), List.of(), Long.MAX_VALUE);
         }
 
+        /** Returns the name under which the user's allocations are listed. */
         public String account() {
-            return payer.name();
+            return payer.name().isEmpty() ? username : payer.name();
+        }
+
+        /**
+         * Returns the principal that is charged for an allocation of this client. A username that is only an expiry identifies
+         * nobody, and all who log in within a second get the same one. It therefore has a quota in each network.
+         */
+        public Principal payerAt(TransportAddress client) {
+            return payer.name().isEmpty()
+                    ? Principal.component(username + " at " + PerAddressLimiter.keyOf(client))
+                    : payer;
         }
     }
 

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class CredentialSnapshotTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
@@ -181,8 +183,9 @@ final class CredentialSnapshotTest {
     }
 
     @Test
-    void onlyDigitsBeforeTheColonMakeATimeLimitedName() {
-        assertNull(TimeLimitedUsername.parse("alice:1800003600"));
+    void aTimeLimitedNameNeedsAnExpiry() {
+        assertNull(TimeLimitedUsername.parse("room:12"));
+        assertNull(TimeLimitedUsername.parse("3cx"));
         assertNull(TimeLimitedUsername.parse(":alice"));
         assertNull(TimeLimitedUsername.parse("9999999999999:alice"));
         assertNull(TimeLimitedUsername.parse("-1:alice"));
@@ -200,5 +203,29 @@ final class CredentialSnapshotTest {
         assertFalse(shown.contains("hidden"));
         assertFalse(shown.contains("seventh"));
         assertFalse(shown.contains(issued.password()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1800003600:alice, alice",
+        "alice:1800003600, alice",
+        "alice:1800003600.25, alice",
+        "alice:1800003600:phone, alice",
+        "@alice:example.com:1800003600, @alice:example.com",
+        "1800003600:1900003600, 1900003600",
+        "1800003600, ''",
+        "1800003600:, ''",
+        ":1800003600, ''",
+        "1800003600.25, ''",
+        "1800003600_alice, ''"
+    })
+    void theFormsOfOtherIssuersHaveANameAndExpire(String username, String name) {
+        Instant expiry = Instant.ofEpochSecond(1800003600);
+        assertEquals(new TimeLimitedUsername(expiry, 0, name), TimeLimitedUsername.parse(username));
+        assertNull(keys(SEVEN).candidates(username, expiry).get(0).refusal());
+        assertEquals(
+                CredentialRefusalCause.EXPIRED,
+                refusal(keys(SEVEN), external(SEVEN, username), expiry.plusSeconds(3600))
+                        .cause());
     }
 }

@@ -52,6 +52,21 @@ final class RelayShareTest {
         }
     }
 
+    @Test
+    void usersWithoutANameShareNoQuota() {
+        for (int i = 0; i < 150; i++) {
+            assertEquals(2, allocate(1, Integer.toString(1800000000 + i), 2), "one office");
+            assertEquals(2, allocate(2 + i, "1900000000", 2), "one second");
+        }
+        assertEquals(98, allocate(1, "1800000000", 200), "one client is still limited");
+    }
+
+    @Test
+    void aNamedUserHasOneQuotaInAllFormsAndNetworks() {
+        assertEquals(60, allocate(1, "1800000000:alice", 60));
+        assertEquals(40, allocate(2, "alice:1800000001", 60));
+    }
+
     /** Returns how many allocations the users at one address get. */
     private int allocate(int address, int users, int each, IntFunction<Principal> numbered) {
         int granted = 0;
@@ -60,12 +75,19 @@ final class RelayShareTest {
             String username = Objects.requireNonNull(
                             KEYS.issue(user.name(), "", KEYS.shareOf(user), Duration.ofHours(1), Instant.EPOCH))
                     .username();
-            Principal payer = assertInstanceOf(
-                            RelayCredentials.KnownUser.class, lookup.byName(username.getBytes(StandardCharsets.UTF_8)))
-                    .payer();
-            for (int n = 0; n < each; n++) {
-                granted += quotas.acquire(payer, new TransportAddress(address, 0, 1)) == null ? 1 : 0;
-            }
+            granted += allocate(address, username, each);
+        }
+        return granted;
+    }
+
+    private int allocate(int address, String username, int times) {
+        TransportAddress client = new TransportAddress(address, 0, 1);
+        Principal payer = assertInstanceOf(
+                        RelayCredentials.KnownUser.class, lookup.byName(username.getBytes(StandardCharsets.UTF_8)))
+                .payerAt(client);
+        int granted = 0;
+        for (int n = 0; n < times; n++) {
+            granted += quotas.acquire(payer, client) == null ? 1 : 0;
         }
         return granted;
     }
