@@ -118,6 +118,14 @@ public interface Cluster {
         return level();
     }
 
+    /**
+     * Returns whether a member has stopped serving according to the log, and has not begun a new epoch. Its process may
+     * answer nevertheless. The result is current only while this node is {@link #serving}.
+     */
+    default boolean hasEpochEnded(NodeId member) {
+        return false;
+    }
+
     /** Returns a fingerprint of the local replicated state for comparison with other nodes. Scans the whole state. */
     StateFingerprint fingerprint();
 

@@ -60,6 +60,7 @@ import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipRecovery;
 import org.trestle.cluster.membership.SiteRecoveryCommands;
 import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.state.NodeEpochs;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
@@ -302,6 +303,12 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     @Override
     public int levelOf(NodeId member) {
         return components.state().levelOf(member);
+    }
+
+    @Override
+    public boolean hasEpochEnded(NodeId member) {
+        NodeEpochs epochs = components.state().epochs();
+        return epochs.epoch(member) != 0 && !epochs.up(member);
     }
 
     @Override

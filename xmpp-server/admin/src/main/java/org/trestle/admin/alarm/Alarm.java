@@ -18,7 +18,7 @@ public record Alarm(String type, String about, String reason, String description
     /** The node cannot reach a majority of its cluster, so it refuses clients and call bridges. */
     public static final String QUORUM_LOST = "xmppClusterQuorumLost";
 
-    /** A member of the cluster, which may be a witness, is down or unreachable. */
+    /** A member of the cluster, which may be a witness, is down or unreachable. The alarm lasts until the member serves again. */
     public static final String PEER_MISSING = "xmppClusterPeerMissing";
 
     /** Two members have the same address. A reinstalled node has joined before its old identity was removed. */

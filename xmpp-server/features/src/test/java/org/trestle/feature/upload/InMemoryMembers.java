@@ -24,6 +24,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -56,6 +57,8 @@ public final class InMemoryMembers implements Timers {
         public final ShiftedTimers clock = new ShiftedTimers(InMemoryMembers.this);
         public volatile boolean up = true;
         public volatile boolean diskStalled;
+        public volatile boolean epochEnded;
+        public final List<ClusterListener> listeners = new CopyOnWriteArrayList<>();
 
         /** Whether requests to this member are dropped, so that they neither succeed nor fail. */
         public volatile boolean silent;
@@ -108,6 +111,17 @@ public final class InMemoryMembers implements Timers {
         @Override
         public List<SiteRecovery.FormerMember> formerMembers() {
             return former;
+        }
+
+        @Override
+        public ListenerRegistration observe(ClusterListener listener) {
+            listeners.add(listener);
+            return () -> listeners.remove(listener);
+        }
+
+        @Override
+        public boolean hasEpochEnded(NodeId member) {
+            return members.stream().anyMatch(each -> each.self().equals(member) && each.epochEnded);
         }
 
         @Override

@@ -33,7 +33,11 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
     public static MissingMemberAdvice of(
             ClusterStatus status, ClusterStatus.Peer member, @Nullable NodeDownReason ending, String startCommand) {
         MissingMemberAdvice current = ofConnection(status, member);
-        if (current != null) {
+        boolean isFull = ending == NodeDownReason.DISK_FULL;
+        // A process that is restarted on a full disk ignores or closes connections while it starts and exits.
+        boolean mayBeRestarting =
+                member.dialFailure() == DialFailure.UNRESPONSIVE || member.dialFailure() == DialFailure.REJECTED;
+        if (current != null && !(isFull && mayBeRestarting)) {
             return current;
         }
         String host = member.cluster().host();
@@ -45,7 +49,13 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                     case KILLED -> "it was killed or crashed";
                     default -> null;
                 };
-        boolean isFull = ending == NodeDownReason.DISK_FULL;
+        if (member.up()) {
+            return new MissingMemberAdvice(
+                    ERROR,
+                    "is running, but does not serve yet" + (isFull ? ": " + exit : ""),
+                    "if this lasts, " + (isFull ? "free some disk space" : "read its log, and run \"trestle doctor\"")
+                            + " on " + host);
+        }
 
         String remedy = (isFull ? "free some disk space on " + host + ", and start it" : "start it on " + host) + ": \""
                 + startCommand + "\"";

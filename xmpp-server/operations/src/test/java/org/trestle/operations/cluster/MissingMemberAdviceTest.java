@@ -36,6 +36,8 @@ final class MissingMemberAdviceTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             REFUSED           | DISK_FULL | true  | false | free some disk space on 10.0.0.3
+            REJECTED          | DISK_FULL | true  | false | free some disk space on 10.0.0.3
+            UNRESPONSIVE      | DISK_FULL | true  | false | free some disk space on 10.0.0.3
             REFUSED           | KILLED    | true  | false | it was killed or crashed; start it
             UNREACHABLE       | STOPPED   | true  | true  | it was shut down; start it
             REFUSED           | SILENT    | true  | true  | is unreachable; start it

@@ -1,9 +1,12 @@
 package org.trestle.operations.diagnostics.alarms;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
@@ -12,6 +15,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.BrokenLink;
 import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.NodeDownReason;
@@ -30,6 +34,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
 
     private final Function<NodeId, @Nullable NodeDownReason> endings;
 
+    /** The members that have reported a full disk, and have not served since. Their epoch may have ended for another reason. */
+    private final Set<NodeId> fullDisks = ConcurrentHashMap.newKeySet();
+
     /** @param endings returns why a member's latest epoch ended, or null if that is unknown */
     public ClusterAlarms(
             Cluster cluster,
@@ -38,6 +45,21 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         this.endings = endings;
         this.startCommands = startCommands;
         this.cluster = cluster;
+        cluster.observe(new ClusterListener() {
+            @Override
+            public void nodeUp(NodeId node, String name, long epoch) {
+                fullDisks.remove(node);
+            }
+
+            @Override
+            public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
+                if (reason == NodeDownReason.DISK_FULL) {
+                    fullDisks.add(node);
+                } else if (reason == NodeDownReason.REMOVED) {
+                    fullDisks.remove(node);
+                }
+            }
+        });
     }
 
     @Override
@@ -153,8 +175,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                 : "";
     }
 
-    private static boolean isMissing(ClusterStatus status, ClusterStatus.Peer peer) {
-        return !peer.up()
+    /** A member is missing until it serves again, because a process that fails at each start answers for a moment. */
+    private boolean isMissing(ClusterStatus status, ClusterStatus.Peer peer) {
+        return (!peer.up() || fullDisks.contains(peer.id()) || (cluster.serving() && cluster.hasEpochEnded(peer.id())))
                 && !peer.id().equals(status.self())
                 && !status.hasDiverged(peer)
                 && status.brokenLinks().stream()
@@ -163,7 +186,8 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     }
 
     private MissingMemberAdvice advice(ClusterStatus status, ClusterStatus.Peer peer) {
-        return MissingMemberAdvice.of(status, peer, endings.apply(peer.id()), startCommands.of(peer));
+        NodeDownReason ending = fullDisks.contains(peer.id()) ? NodeDownReason.DISK_FULL : endings.apply(peer.id());
+        return MissingMemberAdvice.of(status, peer, ending, startCommands.of(peer));
     }
 
     /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */
