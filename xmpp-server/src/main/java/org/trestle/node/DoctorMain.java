@@ -22,6 +22,8 @@ import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.DataDirectoryLocator;
+import org.trestle.runtime.shell.NodeProcessProbe;
 import org.trestle.runtime.shell.NodeStartCommandHint;
 import org.trestle.runtime.shell.ResponsivenessProbe;
 
@@ -76,9 +78,17 @@ public final class DoctorMain {
                     && Files.isReadable(NodeStartCommandHint.PACKAGED);
             NodeOptions options =
                     NodeOptions.load(isPackaged ? NodeStartCommandHint.PACKAGED : arguments.config(), arguments.data());
-            Path data = options.node().data();
+            // The service keeps its directory until it restarts, whatever its file says by now.
+            Path located = Path.of(DataDirectoryLocator.find());
+            Path data = isPackaged && CommandLineClient.isRunning(located)
+                    ? located
+                    : options.node().data();
             if (!ResponsivenessProbe.responds(data)) {
                 findings = List.of(StartupDiagnosis.unresponsive(data));
+            } else if (Files.isWritable(data)
+                    && NodeProcessProbe.isLocked(data)
+                    && !NodeProcessProbe.hasConsole(data)) {
+                findings = StartupDiagnosis.withoutConsole(data);
             } else if (CommandLineClient.isRunning(data)) {
                 List<String> typed = new ArrayList<>(List.of("--node", data.toString(), "doctor"));
                 if (json) {

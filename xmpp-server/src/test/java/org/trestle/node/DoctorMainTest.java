@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.PemText;
+import org.trestle.runtime.process.DataDirectoryLock;
 
 /** When no node is running, the doctor's first line gives the cause, and nothing is modified. */
 final class DoctorMainTest {
@@ -144,5 +146,16 @@ final class DoctorMainTest {
         String output = runDoctor("tls { key = a.key, certificate = a.crt }");
         assertFirstLine("no node is running in", output);
         assertTrue(output.contains("it is for a.example.net, not for example.com"), output);
+    }
+
+    @Test
+    void aNodeThatHasNotOpenedItsConsoleIsRunning() throws Exception {
+        try (DataDirectoryLock starting = DataDirectoryLock.acquire(data)) {
+            String output = runDoctor("");
+            assertFirstLine(
+                    "FAILURE: the node in " + starting.path() + " is running, but its console is not open", output);
+            assertFalse(output.contains("start it:"), output);
+        }
+        assertFirstLine("FAILURE: no node is running", runDoctor(""));
     }
 }

@@ -13,10 +13,10 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.runtime.shell.NodeProcessProbe;
 
 /** An exclusive lock on the data directory. Two nodes in one directory would corrupt each other's log. */
 public final class DataDirectoryLock implements AutoCloseable {
-    private static final String LOCK = "lock";
 
     private final Path path;
     private final FileChannel lock;
@@ -35,7 +35,10 @@ public final class DataDirectoryLock implements AutoCloseable {
             DurableFiles.createDirectories(
                     path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             FileChannel channel = FileChannel.open(
-                    path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+                    path.resolve(NodeProcessProbe.LOCK_FILE),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE);
             FileLock held = tryLock(channel);
             if (held == null) {
                 String other = holder(channel);
@@ -43,6 +46,7 @@ public final class DataDirectoryLock implements AutoCloseable {
                 throw new StartException("another node is running in " + path + other
                         + ": stop it first, or use another directory (--node DIR, or trestle.data)");
             }
+            channel.lock(NodeProcessProbe.PROBED_BYTE, 1, false);
             DurableFiles.forceDirectories(path, 1);
             channel.truncate(0);
             channel.write(
@@ -78,7 +82,7 @@ public final class DataDirectoryLock implements AutoCloseable {
 
     private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
         try {
-            return channel.tryLock();
+            return channel.tryLock(0, NodeProcessProbe.PROBED_BYTE, false);
         } catch (OverlappingFileLockException inThisProcess) {
             return null;
         }

@@ -104,7 +104,7 @@ public final class CommandLineClient {
 
     /** Returns whether a node runs in the data directory, even if the current user may not connect to it. */
     public static boolean isRunning(Path data) {
-        return UnreachableNodeDiagnosis.listens(data.resolve(SOCKET));
+        return NodeProcessProbe.isLocked(data) || UnreachableNodeDiagnosis.listens(data.resolve(SOCKET));
     }
 
     private int run(List<String> commandLine) throws IOException {

@@ -22,6 +22,11 @@ final class UnreachableNodeDiagnosis {
                     .getName();
             return explainOtherOwner(program, directory, owner, listens(socket));
         }
+        if (NodeProcessProbe.isLocked(directory)) {
+            return NodeProcessProbe.describeNoConsole(directory)
+                    .concat(": ")
+                    .concat(NodeProcessProbe.NO_CONSOLE_REMEDY);
+        }
         String reason = " (nothing answers on its admin.sock: it stopped or was killed)";
         if (!Files.isDirectory(directory)) {
             reason = " (there is no such directory)";

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.runtime.process.DataDirectoryLock;
 
 /** Tests the errors for a user who cannot read the data directory. Tests often run as root, who can read everything. */
 final class UnreachableNodeDiagnosisTest {
@@ -62,5 +63,15 @@ final class UnreachableNodeDiagnosisTest {
                 assertFalse(CommandLineClient.isRunning(directory));
             }
         }
+    }
+
+    @Test
+    void aNodeIsFoundByItsLock() throws Exception {
+        try (DataDirectoryLock lock = DataDirectoryLock.acquire(directory)) {
+            assertTrue(CommandLineClient.isRunning(lock.path()));
+            assertTrue(UnreachableNodeDiagnosis.explain("xmpp", directory, directory.resolve(ConsoleServer.SOCKET))
+                    .contains("is running, but its console is not open"));
+        }
+        assertFalse(CommandLineClient.isRunning(directory));
     }
 }

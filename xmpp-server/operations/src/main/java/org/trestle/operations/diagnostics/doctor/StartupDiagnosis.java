@@ -24,6 +24,7 @@ import org.trestle.runtime.process.DataDirectoryAccess;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.NodeProcessProbe;
 import org.trestle.runtime.shell.ResponsivenessProbe;
 
 /** Diagnoses why a node is not running, from its configuration and data directory. Changes nothing. */
@@ -44,7 +45,7 @@ public final class StartupDiagnosis {
     }
 
     /**
-     * Returns the findings; the last one states that the node is not running.
+     * Returns the findings; the last one states that the node is not running, or that this user cannot tell.
      *
      * @param start the command that starts the node
      * @param doctorCommand the command that repeats this diagnosis
@@ -53,11 +54,12 @@ public final class StartupDiagnosis {
             NodeConfig config, EssentialPorts ports, String start, String doctorCommand) {
         StartupDiagnosis node = new StartupDiagnosis(config);
         node.found.addAll(HostResources.disk(config.data()).findings());
-        if (!node.isInaccessible(doctorCommand)) {
-            node.checkFiles();
-            node.checkPorts(ports);
-            node.checkCertificate();
+        if (node.isInaccessible(doctorCommand)) {
+            return node.found;
         }
+        node.checkFiles();
+        node.checkPorts(ports);
+        node.checkCertificate();
         node.found.add(new DiagnosticFinding(
                 Layer.SERVICE,
                 ALL,
@@ -74,6 +76,13 @@ public final class StartupDiagnosis {
     /** Returns the finding for a node that runs, but does not answer. */
     public static DiagnosticFinding unresponsive(Path data) {
         return finding(ResponsivenessProbe.description(data), ResponsivenessProbe.remedy(data));
+    }
+
+    /** Returns the findings for a node that runs, but has no console. Its ports and files are in use, and are not checked. */
+    public static List<DiagnosticFinding> withoutConsole(Path data) {
+        List<DiagnosticFinding> found = new ArrayList<>(HostResources.disk(data).findings());
+        found.add(finding(NodeProcessProbe.describeNoConsole(data), NodeProcessProbe.NO_CONSOLE_REMEDY));
+        return found;
     }
 
     private static DiagnosticFinding finding(String description, String remedy) {
