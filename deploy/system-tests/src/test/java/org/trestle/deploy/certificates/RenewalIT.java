@@ -97,6 +97,14 @@ final class RenewalIT {
     }
 
     @Test
+    void printedLinksNameAHostOfTheCertificate() throws Exception {
+        for (String printed :
+                List.of(node.command("space", "add", "Weekly"), node.command("xmpp", "user", "reset", "alice"))) {
+            assertTrue(printed.contains("https://" + ProcessCluster.DOMAIN + ":"), printed);
+        }
+    }
+
+    @Test
     void standaloneRelayReloadsItsCertificate() throws Exception {
         try (TurnProcess relay = TurnProcess.start(directory, "trestle.turn.tls " + files())) {
             assertEquals("one", shown(relay.tlsPort(), "stun.turn"));

@@ -1,5 +1,7 @@
 package org.trestle.admin.capability;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -25,38 +27,51 @@ public record HttpsOrigin(
         return "https://" + (host.contains(":") ? "[" + host + "]" : host) + (port == DEFAULT_PORT ? "" : ":" + port);
     }
 
-    /** Returns the origin of this node itself, or null if it does not serve HTTPS. */
+    /** Returns the origin of this node itself, or null if it does not serve HTTPS. Links use {@link #ownCertified}. */
     public @Nullable String own() {
         String host = node.publicName() == null ? node.client().host() : node.publicName();
         return node.webPort() == 0 ? null : of(host, node.webPort());
     }
 
-    /** Returns the origin for links that leave the network: that of the edges, or else this node's own. */
+    /** Returns the origin of the edges, or else this node's own. Links use {@link #certified}. */
     public @Nullable String outside() {
         String published = edges.get();
         return published == null ? own() : published;
     }
 
     /**
-     * Returns the same as {@link #outside}, for clients that accept no certificate exceptions. If that would be an address
+     * Returns the same as {@link #outside}, for use in a link. If that would be an address
      * that the certificate does not cover, it is replaced by {@code domain} or another name that the certificate covers.
      */
     public @Nullable String certified(@Nullable String domain) {
-        if (edges.get() != null || node.publicName() != null || node.webPort() == 0) {
-            return outside();
+        String published = edges.get();
+        return published == null ? ownCertified(domain) : published;
+    }
+
+    /** Returns the same as {@link #certified}, but never the origin of the edges. */
+    public @Nullable String ownCertified(@Nullable String domain) {
+        if (node.publicName() != null || node.webPort() == 0) {
+            return own();
         }
         String address = node.client().host();
         X509Certificate presented = certificate.apply(address);
         return Stream.of(
                         Stream.of(address),
                         Stream.ofNullable(domain),
-                        Stream.ofNullable(presented).flatMap(each -> SubjectAltNames.of(each).stream()))
+                        Stream.ofNullable(presented)
+                                .flatMap(each -> SubjectAltNames.of(each).stream())
+                                .filter(host -> !isLoopback(host) || isLoopback(address)))
                 .flatMap(hosts -> hosts)
                 .map(IdnConverter::host)
                 .filter(host -> !host.startsWith("*") && isCovered(host))
                 .findFirst()
                 .map(host -> of(host, node.webPort()))
                 .orElseGet(this::own);
+    }
+
+    private static boolean isLoopback(String host) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+        return address == null ? host.equalsIgnoreCase("localhost") : address.isLoopbackAddress();
     }
 
     private boolean isCovered(String host) {

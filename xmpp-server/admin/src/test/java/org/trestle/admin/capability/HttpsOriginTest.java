@@ -17,6 +17,7 @@ final class HttpsOriginTest {
         "example.com, example.com 192.0.2.1, , 192.0.2.1",
         "example.com, *.example.com xmpp.example.com, , xmpp.example.com",
         "example.com, *.example.com, , 192.0.2.1",
+        "example.com, localhost 127.0.0.1 xmpp.example.com, , xmpp.example.com",
         "example.com, example.com, node1.example.com, node1.example.com",
         "bücher.example, xn--bcher-kva.example, , xn--bcher-kva.example"
     })
@@ -31,5 +32,9 @@ final class HttpsOriginTest {
                 () -> null,
                 host -> certificate);
         assertEquals("https://" + expected + ":8443", origin.certified(domain));
+
+        HttpsOrigin behindEdge = new HttpsOrigin(origin.node(), () -> "https://edge.example", host -> certificate);
+        assertEquals("https://edge.example", behindEdge.certified(domain));
+        assertEquals("https://" + expected + ":8443", behindEdge.ownCertified(domain));
     }
 }

@@ -184,7 +184,7 @@ final class OidcCommands implements Subsystem {
     private List<String> redirectUris() {
         return Stream.of(
                         node.origin().certified(node.primaryDomain()),
-                        node.origin().own())
+                        node.origin().ownCertified(node.primaryDomain()))
                 .filter(Objects::nonNull)
                 .distinct()
                 .map(origin -> origin + SignInRoute.CALLBACK)

@@ -128,7 +128,11 @@ public final class CallsCapability {
 
     /** Returns the stores of spaces and calls, which {@code /api/v1} uses too. */
     public static MeetingSpaceAndCallStores stores(NodeContext node) {
-        return MeetingSpaceAndCallStores.of(node.cluster(), node.timers()::now, node.random(), node.origin()::outside);
+        return MeetingSpaceAndCallStores.of(
+                node.cluster(),
+                node.timers()::now,
+                node.random(),
+                () -> node.origin().certified(node.primaryDomain()));
     }
 
     /** Returns the URL that an operator has set for guests, or null. */
