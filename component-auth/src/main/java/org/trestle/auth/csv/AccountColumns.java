@@ -3,6 +3,7 @@ package org.trestle.auth.csv;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record AccountColumns(@Nullable CsvRow heading, int address, int password) {
     private static final String NAME_THE_COLUMNS = "write their names into the first line, such as jid,password,name";
+
+    /** A value with a space is a person's name, and cannot be meant as the name of an account. */
+    private static final Pattern LOGIN_NAME = Pattern.compile("\\S+");
 
     /** Names of the address column, from the most to the least specific. */
     private static final List<Set<String>> ADDRESS_NAMES = List.of(ColumnNames.JID, ColumnNames.USER, ColumnNames.MAIL);
@@ -40,7 +44,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             }
         }
         int password = passwordColumn(heading, table);
-        return new AccountColumns(heading, addressColumn(heading, table, password, isServed), password);
+        int address = addressColumn(heading, table, password, isServed);
+        requireMatchingLoginNames(heading, table, address, isServed);
+        return new AccountColumns(heading, address, password);
     }
 
     /** Returns whether a row is the heading or a repetition of it, as in exports that were concatenated. */
@@ -154,6 +160,35 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
         List<Integer> served = containing(table, others, isServed);
         requireSameValues(heading, table, served, "addresses", remedy);
         return (served.isEmpty() ? others : served).get(0);
+    }
+
+    /** Refuses to name the accounts after one column while another gives the same people different login names. */
+    private static void requireMatchingLoginNames(
+            CsvRow heading, CsvTable table, int address, Predicate<String> isServed) {
+        if (ColumnNames.JID.contains(table.heading().get(address))) {
+            return;
+        }
+        for (int column : named(table, ColumnNames.LOGIN)) {
+            boolean mayNumberRows = table.heading().get(column).endsWith("id");
+            for (CsvRow row : table.rows()) {
+                String login = localPart(row.field(column));
+                if (LOGIN_NAME.matcher(login).matches()
+                        && !(mayNumberRows && login.chars().allMatch(Character::isDigit))
+                        && !login.equalsIgnoreCase(localPart(row.field(address)))
+                        && isServed.test(row.field(address))) {
+                    throw new IllegalArgumentException("columns " + (column + 1) + " and " + (address + 1)
+                            + " of the heading in line " + heading.line()
+                            + " could both name the accounts, and they differ in line " + row.line()
+                            + "; give the heading \"jid\" to the right one, and write its values as user@domain");
+                }
+            }
+        }
+    }
+
+    /** Removes the domain from {@code name@domain}, and from the Windows form, in which it precedes a backslash. */
+    private static String localPart(String field) {
+        String name = TextDecoder.trim(field.substring(field.indexOf('\\') + 1));
+        return name.contains("@") ? name.substring(0, name.indexOf('@')) : name;
     }
 
     private static List<Integer> named(CsvTable table, Set<String> names) {

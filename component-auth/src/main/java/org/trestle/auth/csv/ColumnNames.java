@@ -29,6 +29,14 @@ public final class ColumnNames {
             address, email, mail, email address, mail address, primary email, adresse, e-mail-adresse, courriel,
             adresse e-mail, correo, correo electrónico, البريد الإلكتروني, البريد الالكتروني, ایمیل, 電子郵件, 邮箱""");
 
+    /** The names of a column of login names, which need not have a domain. */
+    static final Set<String> LOGIN = Stream.concat(
+                    USER.stream(),
+                    names(
+                            "sAMAccountName, uid, login id, logon name, user logon name, user login, local part, anmeldename")
+                            .stream())
+            .collect(Collectors.toUnmodifiableSet());
+
     /** All names of an address column. */
     public static final Set<String> ADDRESS =
             Stream.of(JID, USER, MAIL).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());

@@ -40,6 +40,11 @@ final class ImportAmbiguityTest {
             jid,password~al@x,one~Email,Department~bob@x,Sales    | line 3 is a second heading
             jid,Password,New password~bob@x,one,Sales             | columns 2 and 3
             Manager,Employee,Password~al@x,bob@x,Sales            | columns 1 and 2
+            Username,Password,Email~al,one,al@x~bm,Sales,bob@x    | differ in line 3
+            Email,Password,Login~bob@x,Sales,4711                 | columns 3 and 1
+            User,Password,Email~bm@corp,Sales,bob@x               | columns 1 and 3
+            SamAccountName,UserPrincipalName,Pwd~bm,bob@x,Sales   | columns 1 and 2
+            uid,Contact,Password~bm,bob@x,Sales                   | columns 1 and 2
             ~ ~,,~                                                | the file is empty
             Staff~jid,password~                                   | a heading but no users
             """)
@@ -121,5 +126,21 @@ final class ImportAmbiguityTest {
             byte[] file = "\uFEFFbob@x,one".getBytes(Charset.forName(encoding));
             assertEquals(List.of("bob@x one"), accounts(ImportFile.read(file, DOMAINS)));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Username,Email,Password~Bob,bob@x,one",
+                "Username,Email,Password~CORP\\bob,bob@x,one",
+                "Username,Email,Password~bob@corp,bob@x,one",
+                "Username,Email,Password~,bob@x,one",
+                "Username,Email,Password~bob@x,robert@x,one",
+                "User,Email,Password~Bob Miller,bob@x,one",
+                "User ID,Email,Password~17,bob@x,one",
+                "Username,jid,Password~bm,bob@x,one"
+            })
+    void aColumnOfNamesThatLeavesNoDoubtIsAccepted(String text) throws Exception {
+        assertEquals(List.of("bob@x one"), accounts(read(text)));
     }
 }
