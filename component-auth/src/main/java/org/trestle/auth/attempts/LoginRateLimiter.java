@@ -71,10 +71,13 @@ public final class LoginRateLimiter {
      *
      * @param edge the edge proxy that reported the client's address, or null for a direct connection
      * @param jid a normalised bare JID
+     * @param passwordTag changes with the account's password. Guesses at an earlier password count only for their network, so a
+     *     reset lets the owner in at once, on every node
      * @param password null if the mechanism does not reveal it
      */
-    public Attempt begin(@Nullable InetAddress peer, @Nullable String edge, String jid, @Nullable String password) {
-        return new Attempt(IpRateLimitKey.of(peer, edge), edge, jid, password);
+    public Attempt begin(
+            @Nullable InetAddress peer, @Nullable String edge, String jid, int passwordTag, @Nullable String password) {
+        return new Attempt(IpRateLimitKey.of(peer, edge), edge, jid, passwordTag, password);
     }
 
     /** Returns the number of attempts refused because of too many failures from their address. */
@@ -101,16 +104,18 @@ public final class LoginRateLimiter {
     public final class Attempt {
         private final String address;
         private final @Nullable String edge;
+        private final String jid;
         private final String account;
         private final String pair;
         private final boolean isPlaintext;
         private final FailureHistory.Entry earlier;
         private @Nullable Scope reached;
 
-        private Attempt(String address, @Nullable String edge, String account, @Nullable String password) {
+        private Attempt(String address, @Nullable String edge, String jid, int passwordTag, @Nullable String password) {
             this.address = address;
             this.edge = edge;
-            this.account = account;
+            this.jid = jid;
+            this.account = passwordTag + " " + jid;
             this.pair = address + " " + account;
             this.isPlaintext = password != null;
             this.earlier = history.of(pair, password);
@@ -204,7 +209,7 @@ public final class LoginRateLimiter {
         private boolean recordFailure(LoginRefusal refusal) {
             boolean outdated = earlier.recordWrongPassword()
                     || refusal == LoginRefusal.REPLACED_PASSWORD
-                    || (refusal == LoginRefusal.NO_ACCOUNT && GuestUsernames.isGenerated(account));
+                    || (refusal == LoginRefusal.NO_ACCOUNT && GuestUsernames.isGenerated(jid));
             return !outdated || (isPlaintext && !checks.tryAcquire(address));
         }
     }

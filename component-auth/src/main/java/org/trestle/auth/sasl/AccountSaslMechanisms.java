@@ -142,14 +142,15 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
         }
 
         if (mechanism.equals(PLAIN)) {
-            return new PlainExchange(offer.domain(), passwords, attempts, offer.channel());
+            return new PlainExchange(offer.domain(), passwords, credentials, attempts, offer.channel());
         }
         for (ScramHash hash : ScramHash.values()) {
             boolean plus = mechanism.equals(hash.plusMechanism());
             if (plus || mechanism.equals(hash.mechanism())) {
                 ScramServer.Parameters terms = new ScramServer.Parameters(
                         hash, plus, offer.channel().bindings(), offer.mechanisms(), offer.domain(), nonce());
-                return new ScramExchange(new ScramServer(terms, credentials, decoys), attempts, offer.channel());
+                return new ScramExchange(
+                        new ScramServer(terms, credentials, decoys), credentials, attempts, offer.channel());
             }
         }
         return null;

@@ -18,6 +18,7 @@ final class PlainExchange implements SaslExchange {
 
     private final String domain;
     private final PlaintextPasswordVerifier check;
+    private final Credentials credentials;
     private final LoginRateLimiter attempts;
     private final SaslConnectionProperties channel;
     private boolean challengeSent;
@@ -26,10 +27,12 @@ final class PlainExchange implements SaslExchange {
     PlainExchange(
             String domain,
             PlaintextPasswordVerifier check,
+            Credentials credentials,
             LoginRateLimiter attempts,
             SaslConnectionProperties channel) {
         this.domain = domain;
         this.check = check;
+        this.credentials = credentials;
         this.attempts = attempts;
         this.channel = channel;
     }
@@ -61,7 +64,8 @@ final class PlainExchange implements SaslExchange {
         if (!message.authzid().isEmpty() && !CredentialNormalizer.isBareJid(message.authzid(), jid)) {
             return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
-        LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, password);
+        LoginRateLimiter.Attempt attempt =
+                attempts.begin(channel.peer(), channel.edge(), jid, credentials.passwordTag(jid), password);
         CompletionStage<PasswordVerdict> checked = attempt.acquire()
                 .thenCompose(acquired ->
                         acquired ? checkAndCount(attempt, jid, password) : checkAtLimit(attempt, jid, password));

@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramReply;
 import org.trestle.auth.scram.ScramServer;
 
@@ -18,13 +19,16 @@ final class ScramExchange implements SaslExchange {
     }
 
     private final ScramServer server;
+    private final Credentials credentials;
     private final LoginRateLimiter attempts;
     private final SaslConnectionProperties channel;
     private Awaited awaited = Awaited.INITIAL;
     private String jid = "";
 
-    ScramExchange(ScramServer server, LoginRateLimiter attempts, SaslConnectionProperties channel) {
+    ScramExchange(
+            ScramServer server, Credentials credentials, LoginRateLimiter attempts, SaslConnectionProperties channel) {
         this.server = server;
+        this.credentials = credentials;
         this.attempts = attempts;
         this.channel = channel;
     }
@@ -49,7 +53,8 @@ final class ScramExchange implements SaslExchange {
      * password is correct. A generated password cannot be guessed, so it passes at the limit too.
      */
     private CompletionStage<SaslStep> last(byte[] response) {
-        LoginRateLimiter.Attempt attempt = attempts.begin(channel.peer(), channel.edge(), jid, null);
+        LoginRateLimiter.Attempt attempt =
+                attempts.begin(channel.peer(), channel.edge(), jid, credentials.passwordTag(jid), null);
         awaited = Awaited.NOTHING;
         return attempt.acquire().handle((acquired, tooMany) -> {
             if (tooMany != null) {

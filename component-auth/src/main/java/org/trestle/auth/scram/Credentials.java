@@ -1,5 +1,6 @@
 package org.trestle.auth.scram;
 
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -75,6 +76,20 @@ public interface Credentials {
         return keys == null
                 ? List.of()
                 : keys.all().stream().map(ScramKey::version).toList();
+    }
+
+    /**
+     * Returns a number that changes with the account's own password. It computes no digest, whose duration would reveal
+     * that the account exists.
+     */
+    default int passwordTag(String jid) {
+        if (isExternal(jid)) {
+            return passwordVersions(jid).hashCode();
+        }
+        ScramKeys keys = keys(jid);
+        return keys == null || keys.all().isEmpty()
+                ? 0
+                : Arrays.hashCode(keys.all().get(0).serverKey());
     }
 
     /** Returns the account's further passwords, which share the salts of {@code own}, the account's own keys. */

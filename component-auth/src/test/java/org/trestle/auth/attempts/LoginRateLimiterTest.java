@@ -139,12 +139,13 @@ final class LoginRateLimiterTest {
             for (int second = 0; second < 1000; second++) {
                 String jid = "user" + random.nextInt(1 + seed * seed);
                 String password = "guess" + random.nextInt(1 + second / 20);
-                LoginRateLimiter.Attempt guess = limiter.begin(null, null, jid, random.nextBoolean() ? password : null);
+                LoginRateLimiter.Attempt guess =
+                        limiter.begin(null, null, jid, 0, random.nextBoolean() ? password : null);
                 if (guess.acquire().toCompletableFuture().getNow(false)) {
                     guess.finish(LoginRefusal.WRONG_PASSWORD);
                     checked.add(jid + " " + password);
                 }
-                LoginRateLimiter.Attempt own = limiter.begin(null, null, ALICE, password);
+                LoginRateLimiter.Attempt own = limiter.begin(null, null, ALICE, 0, password);
                 if (own.acquire().toCompletableFuture().getNow(false)) {
                     own.finish(null);
                 }
@@ -186,7 +187,7 @@ final class LoginRateLimiterTest {
 
     private LoginRateLimiter.Attempt attempt(String address, String jid) {
         try {
-            return attempts.begin(InetAddress.getByName(address), null, jid, null);
+            return attempts.begin(InetAddress.getByName(address), null, jid, 0, null);
         } catch (UnknownHostException impossible) {
             throw new IllegalStateException(impossible);
         }
@@ -212,20 +213,20 @@ final class LoginRateLimiterTest {
         InetAddress last = InetAddress.getByName("10.0.1.1");
         for (int i = 0; i < 200; i++) {
             LoginRateLimiter.Attempt attempt =
-                    limiter.begin(InetAddress.getByName("10.0.0." + i / 2), "stolen", "alice@example.com", null);
+                    limiter.begin(InetAddress.getByName("10.0.0." + i / 2), "stolen", "alice@example.com", 0, null);
             assertTrue(admits(attempt));
             attempt.finish(LoginRefusal.WRONG_PASSWORD);
         }
 
-        assertFalse(limiter.begin(last, "stolen", "bob@example.com", null)
+        assertFalse(limiter.begin(last, "stolen", "bob@example.com", 0, null)
                 .acquire()
                 .toCompletableFuture()
                 .getNow(false));
-        assertTrue(limiter.begin(last, "other", "bob@example.com", null)
+        assertTrue(limiter.begin(last, "other", "bob@example.com", 0, null)
                 .acquire()
                 .toCompletableFuture()
                 .getNow(false));
-        assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1"), null, "bob@example.com", null)
+        assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1"), null, "bob@example.com", 0, null)
                 .acquire()
                 .toCompletableFuture()
                 .getNow(false));

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -144,6 +145,27 @@ final class OfficeLoginsTest extends MechanismsHarness {
         success(logIn(mechanism, "bob", chosen));
         assertEquals(50, guessesAtManyAccounts(mechanism));
         assertEquals(LIMITED, condition(logIn(mechanism, "bob", chosen)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
+    void aNewAccountOrPasswordWorksAtOnceButTheNetworkGainsNoGuesses(String mechanism) throws Exception {
+        useUpGuesses(mechanism);
+        done(staff.add("bob@trestle.test", "first", false));
+        success(logIn(mechanism, "bob", "first"));
+        assertEquals(40, guessesAtManyAccounts(mechanism));
+        for (String reset : List.of("second", "second", "guess0")) {
+            nanos.addAndGet(Duration.ofHours(1).toNanos());
+            useUpGuesses(mechanism);
+            done(staff.passwd("bob@trestle.test", reset));
+            success(logIn(mechanism, "bob", reset));
+        }
+    }
+
+    private void useUpGuesses(String mechanism) throws Exception {
+        for (int i = 0; i <= 10; i++) {
+            assertEquals(i < 10 ? WRONG : LIMITED, condition(logIn(mechanism, "bob", "guess" + i)));
+        }
     }
 
     /** Tries one password at one account after another, and returns how often it was checked. */

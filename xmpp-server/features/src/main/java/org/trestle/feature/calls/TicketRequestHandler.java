@@ -77,7 +77,7 @@ final class TicketRequestHandler implements IqHandler {
             request.refuse(RATE_LIMITED);
             return;
         }
-        String target = credentials.passcodeTarget();
+        String target = admission.passcodeTarget(credentials);
         KeyedRateLimiter.Reservation passcode =
                 target == null ? null : passcodes.reserve(target, credentials.guessedValue());
         if (target != null && passcode == null) {

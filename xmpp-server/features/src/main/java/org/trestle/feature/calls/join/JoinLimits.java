@@ -2,6 +2,7 @@ package org.trestle.feature.calls.join;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.GuessLimiter;
@@ -27,6 +28,7 @@ final class JoinLimits {
         }
     }
 
+    private final Function<JoinCredentials, @Nullable String> passcodeTarget;
     private final KeyedRateLimiter requests;
     private final GuessLimiter guessesPerNetwork;
     private final GuessLimiter guessesPerEdge;
@@ -35,7 +37,9 @@ final class JoinLimits {
     private final KeyedRateLimiter guestsPerNetwork;
     private final KeyedRateLimiter guestsPerEdge;
 
-    JoinLimits(LongSupplier nanoTime) {
+    /** @param passcodeTarget returns the key under which a guess at a passcode is counted, or null if there is no such guess */
+    JoinLimits(Function<JoinCredentials, @Nullable String> passcodeTarget, LongSupplier nanoTime) {
+        this.passcodeTarget = passcodeTarget;
         requests = new KeyedRateLimiter(CallRates.JOIN_REQUESTS, nanoTime);
         guessesPerNetwork = new GuessLimiter(CallRates.WRONG_CALL_CREDENTIALS, nanoTime);
         guessesPerEdge = new GuessLimiter(
@@ -59,7 +63,7 @@ final class JoinLimits {
         Guess guess = new Guess(new ArrayList<>());
         if (reserve(guess, guessesPerNetwork, peer.network(), credentials)
                 && reserve(guess, guessesPerEdge, peer.edge(), credentials)
-                && reserve(guess, passcodesPerCallId, credentials.passcodeTarget(), credentials)) {
+                && reserve(guess, passcodesPerCallId, passcodeTarget.apply(credentials), credentials)) {
             return guess;
         }
         guess.refund();

@@ -85,7 +85,7 @@ public final class JoinRoute implements JsonRoute {
         this.others = others;
         this.clock = clock;
         this.page = page;
-        this.limits = new JoinLimits(nanoTime);
+        this.limits = new JoinLimits(admission::passcodeTarget, nanoTime);
     }
 
     @Override

@@ -55,13 +55,6 @@ public final class CallAdmission {
      * @param secret the secret from a join link
      */
     public record JoinCredentials(String id, String passcode, String secret) {
-        /**
-         * Returns the key under which a guess at a passcode is counted, or null if these credentials guess none. The key is
-         * the call ID whether or not a space has it, so that the limit does not reveal which spaces exist.
-         */
-        public @Nullable String passcodeTarget() {
-            return passcode.isEmpty() ? null : MeetingSpaceField.CALL_ID.normalize(id);
-        }
 
         /** Returns whether the link's secret looks like a generated one. A script can also set a short secret, which could be guessed. */
         public boolean hasUnguessableSecret() {
@@ -152,6 +145,21 @@ public final class CallAdmission {
             return null;
         }
         return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
+    }
+
+    /**
+     * Returns the key under which a guess at a passcode is counted, or null if these credentials guess none. Every call ID has
+     * a key, so that the limit does not reveal which spaces exist. A new passcode has a new key, and so works at once.
+     */
+    public @Nullable String passcodeTarget(JoinCredentials credentials) {
+        if (credentials.passcode().isEmpty()) {
+            return null;
+        }
+        MeetingSpace space = spaces.findByCallId(credentials.id());
+        String passcode = space == null
+                ? null
+                : entrance(space, new JoinCredentials(credentials.id(), "", "")).get(MeetingSpaceField.PASSCODE);
+        return Objects.hashCode(passcode) + " " + MeetingSpaceField.CALL_ID.normalize(credentials.id());
     }
 
     /** Returns whether a link or the user's own rights give access, so that the limits on guessing do not apply. */

@@ -7,14 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.calls.SpaceFixture;
 import org.trestle.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.feature.calls.space.MeetingSpaceField;
+import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.net.peer.ConnectionPeer;
 
 final class JoinLimitsTest {
-    private final JoinLimits limits = new JoinLimits(() -> 0);
+    private final SpaceFixture cluster = new SpaceFixture();
+    private final JoinLimits limits = new JoinLimits(cluster.admission::passcodeTarget, () -> 0);
 
     private static ConnectionPeer client(String edge, int number) {
         return ConnectionPeer.throughEdge(
@@ -84,5 +89,24 @@ final class JoinLimitsTest {
     @Test
     void paddingDoesNotExemptAShortSecret() {
         assertFalse(new JoinCredentials("1", "", "Secret" + " ".repeat(30)).hasUnguessableSecret());
+    }
+
+    @Test
+    void aNewPasscodeWorksAtOnce() {
+        String id = cluster.add(Map.of(
+                        MeetingSpaceField.NAME,
+                        "Board",
+                        MeetingSpaceField.CALL_ID,
+                        "1000",
+                        MeetingSpaceField.PASSCODE,
+                        "2468"))
+                .id();
+        for (int i = 0; i < CallRates.WRONG_PASSCODES.limit().burst(); i++) {
+            assertNotNull(limits.reserveGuess(client("edge", i), new JoinCredentials("1000", "x" + i, "")));
+        }
+        SpaceFixture.await(cluster.spaces.change(id, Map.of(MeetingSpaceField.NAME, "Renamed"), Generate.NOTHING));
+        assertNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("1000", "2468", "")));
+        SpaceFixture.await(cluster.spaces.change(id, Map.of(MeetingSpaceField.PASSCODE, "1357"), Generate.NOTHING));
+        assertNotNull(limits.reserveGuess(client("edge", 999), new JoinCredentials("1000", "1357", "")));
     }
 }
