@@ -62,6 +62,7 @@ public final class RelayEventLogger implements RelayEventListener {
     @Override
     public void opened(AllocationView allocation) {
         observer.opened(allocation);
+        refusals.accepted(allocation.client().client().ip().getHostAddress(), allocation.username());
         Instant now = Instant.ofEpochMilli(clock.getAsLong());
         synchronized (lock) {
             KeyUse before = keys.get(allocation.keyLabel());
@@ -103,6 +104,11 @@ public final class RelayEventLogger implements RelayEventListener {
     /** Returns the recorded refusals, most recent first. */
     public List<RejectedRequestSummary<RelayRefusal>> refusals() {
         return refusals.refusals();
+    }
+
+    /** Returns the {@link #refusals} of the clients that have not obtained an allocation since. */
+    public List<RejectedRequestSummary<RelayRefusal>> unresolvedRefusals() {
+        return refusals.unresolved();
     }
 
     /**

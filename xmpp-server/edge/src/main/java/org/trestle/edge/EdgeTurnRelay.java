@@ -141,7 +141,7 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
                         .toList(),
                 sightings.get(),
                 certificateProblem,
-                journal.refusals().stream()
+                journal.unresolvedRefusals().stream()
                         .limit(MAX_REPORTED_REFUSALS)
                         .map(EdgeTurnRelay::describe)
                         .toList());

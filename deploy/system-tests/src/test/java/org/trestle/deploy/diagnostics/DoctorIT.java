@@ -59,7 +59,7 @@ final class DoctorIT {
                 .toList();
     }
 
-    private static AdminSocket.Answer ask(NodeProcess node, String... words) {
+    static AdminSocket.Answer ask(NodeProcess node, String... words) {
         return Objects.requireNonNull(node.tryCommand(words), () -> node + " answers:\n" + node.tail());
     }
 

@@ -160,6 +160,9 @@ final class OutsideDiagnosisIT {
         String page = "https://" + node.address() + ":" + node.sharedPort() + "/join";
         Shell.run("curl", "-sk", "-H", "X-Forwarded-For: 198.51.100.7", "-H", "Host: web.corp.local", page);
         first("the Host header \"web.corp.local\" of a request for the join page matches none of the published names");
+        node.command("space", "policy", "set", "--url", "https://web.corp.local");
+        assertFalse(DoctorIT.ask(node, "xmpp", "doctor").text().contains("the Host header"));
+        node.command("space", "policy", "set", "--url", "https://" + NatSite.JOIN_NAME + ":" + node.sharedPort());
         Shell.run("curl", "-sk", "-H", "X-Forwarded-For: 198.51.100.7", "-H", "Host: " + NatSite.JOIN_NAME, page);
         first("is self-signed");
     }

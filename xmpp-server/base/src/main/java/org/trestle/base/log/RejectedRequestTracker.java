@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.text.TerminalEscaper;
@@ -39,6 +40,8 @@ public final class RejectedRequestTracker<C> {
     /** The maximum number of characters of a username in a log line. */
     public static final int MAX_NAME_LENGTH = 80;
 
+    private static final Pattern EXPIRY = Pattern.compile("^[\\d;]+:|(^|:)\\d{10,12}$");
+
     private final LongSupplier clock;
     private final Function<C, String> causeLabel;
     private final String command;
@@ -66,6 +69,7 @@ public final class RejectedRequestTracker<C> {
         private long countWhenLogged;
         private @Nullable String username;
         private String detail = "";
+        private boolean resolved;
 
         Entry(Key<C> key, long first) {
             this.key = key;
@@ -91,6 +95,7 @@ public final class RejectedRequestTracker<C> {
             Entry<C> entry = entry(new Source<>(cause, address), username == null ? "" : user(username), now);
             entry.last = now;
             entry.count++;
+            entry.resolved = false;
             entry.username = username == null ? null : TerminalEscaper.quoted(username, MAX_NAME_LENGTH);
             entry.detail = TerminalEscaper.of(detail);
             boolean loggedRecently = entry.logged != Long.MIN_VALUE && now - entry.logged < REPEAT_INTERVAL.toMillis();
@@ -131,9 +136,7 @@ public final class RejectedRequestTracker<C> {
 
     /** Removes the expiry from a time-limited username, so that all credentials of one user share an entry. */
     private static String user(String username) {
-        int colon = username.indexOf(':');
-        boolean timed = colon > 0 && username.chars().limit(colon).allMatch(c -> c == ';' || (c >= '0' && c <= '9'));
-        return TerminalEscaper.quoted(timed ? username.substring(colon + 1) : username, MAX_NAME_LENGTH);
+        return TerminalEscaper.quoted(EXPIRY.matcher(username).replaceFirst(""), MAX_NAME_LENGTH);
     }
 
     private String line(C cause, String address, Entry<C> entry) {
@@ -152,18 +155,40 @@ public final class RejectedRequestTracker<C> {
         }
     }
 
+    /** Records that a user has been accepted at an address, which resolves that user's earlier refusals there. */
+    public void accepted(String address, String username) {
+        String user = user(username);
+        synchronized (lock) {
+            entries.forEach((key, entry) -> entry.resolved |=
+                    key.user().equals(user) && key.source().address().equals(address));
+        }
+    }
+
     /** Returns the recorded refusals, most recent first. */
     public List<RejectedRequestSummary<C>> refusals() {
+        return summaries(true);
+    }
+
+    /** Returns the {@link #refusals} whose user has not been {@linkplain #accepted accepted} since. */
+    public List<RejectedRequestSummary<C>> unresolved() {
+        return summaries(false);
+    }
+
+    private List<RejectedRequestSummary<C>> summaries(boolean withResolved) {
         List<RejectedRequestSummary<C>> lines = new ArrayList<>();
         synchronized (lock) {
-            entries.forEach((key, entry) -> lines.add(new RejectedRequestSummary<>(
-                    key.source().cause(),
-                    key.source().address(),
-                    entry.username,
-                    entry.detail,
-                    entry.count,
-                    Instant.ofEpochMilli(entry.first),
-                    Instant.ofEpochMilli(entry.last))));
+            entries.forEach((key, entry) -> {
+                if (withResolved || !entry.resolved) {
+                    lines.add(new RejectedRequestSummary<>(
+                            key.source().cause(),
+                            key.source().address(),
+                            entry.username,
+                            entry.detail,
+                            entry.count,
+                            Instant.ofEpochMilli(entry.first),
+                            Instant.ofEpochMilli(entry.last)));
+                }
+            });
         }
         lines.sort(Comparator.<RejectedRequestSummary<C>, Instant>comparing(RejectedRequestSummary::last)
                 .reversed());

@@ -158,9 +158,12 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
     public List<Alarm> now() {
         List<Alarm> alarms = new ArrayList<>();
         new TreeMap<>(workers).forEach((domain, worker) -> {
+            if (!worker.hasCurrentSettings()) {
+                return;
+            }
             String outage = worker.outage;
             List<String> problems = worker.problems;
-            if (outage != null && links.hasSource(domain)) {
+            if (outage != null) {
                 alarms.add(
                         new Alarm(
                                 LDAP_UNAVAILABLE,
@@ -169,7 +172,7 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
                                 "the LDAP directory of " + domain + " cannot be used: " + outage,
                                 "password logins fail, while sessions and FAST tokens keep working; \"xmpp ldap status\" checks each server"));
             }
-            if (!problems.isEmpty() && links.hasSource(domain)) {
+            if (!problems.isEmpty()) {
                 alarms.add(new Alarm(
                         LDAP_SYNC_INCOMPLETE,
                         domain,
@@ -200,12 +203,19 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
         private final AtomicBoolean running = new AtomicBoolean();
         private final Object lock = new Object();
         private @Nullable LdapDomain directory;
+        private volatile @Nullable LdapSettings lastUsed;
         private volatile @Nullable String outage;
         private volatile List<String> problems = List.of();
         private volatile List<String> warnings = List.of();
 
         DomainWorker(String domain) {
             this.domain = domain;
+        }
+
+        /** The outage and the problems concern the settings that were last used, and say nothing about corrected ones. */
+        boolean hasCurrentSettings() {
+            LdapSettings settings = store.get(domain);
+            return settings != null && settings.equals(lastUsed);
         }
 
         LdapDomain current() throws LdapFailure, ConsoleException {
@@ -215,6 +225,11 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
                         ErrorCategory.MISSING, domain + " has no LDAP directory; \"xmpp ldap set\" adds one");
             }
             synchronized (lock) {
+                if (!settings.equals(lastUsed)) {
+                    outage = null;
+                    problems = List.of();
+                    lastUsed = settings;
+                }
                 if (directory == null || !directory.client().settings().equals(settings)) {
                     directory = trial(settings);
                 }

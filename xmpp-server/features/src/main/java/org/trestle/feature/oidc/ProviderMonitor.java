@@ -21,6 +21,9 @@ final class ProviderMonitor implements AlarmTracker.Source {
 
     private record Cached(OidcProvider provider, long loadedNanos) {}
 
+    /** A failure says nothing about other settings, so its alarm ends when they are corrected. */
+    private record Outage(OidcSettings settings, String description) {}
+
     /** Loading a trust store is slow, so a client is kept for as long as its CA certificates are configured. */
     private record Client(String authorities, ProviderHttpClient http) {}
 
@@ -28,7 +31,7 @@ final class ProviderMonitor implements AlarmTracker.Source {
     private final Timers timers;
     private volatile @Nullable Cached cached;
     private volatile @Nullable Client client;
-    private volatile @Nullable String outage;
+    private volatile @Nullable Outage outage;
 
     ProviderMonitor(OidcSettingsStore settings, Timers timers) {
         this.settings = settings;
@@ -64,7 +67,7 @@ final class ProviderMonitor implements AlarmTracker.Source {
             if (outage == null) {
                 LOG.warn("the OpenID provider cannot be used: {}", failure.description());
             }
-            outage = failure.description();
+            outage = new Outage(configured, failure.description());
             throw failure;
         }
     }
@@ -82,16 +85,16 @@ final class ProviderMonitor implements AlarmTracker.Source {
 
     @Override
     public List<Alarm> now() {
-        String problem = outage;
+        Outage problem = outage;
         OidcSettings configured = settings.get();
-        return problem == null || configured == null
+        return problem == null || configured == null || !configured.equals(problem.settings())
                 ? List.of()
                 : List.of(
                         new Alarm(
                                 OIDC_UNAVAILABLE,
                                 configured.issuer(),
                                 "connectFailure",
-                                "the OpenID provider cannot be used: " + problem,
+                                "the OpenID provider cannot be used: " + problem.description(),
                                 "single sign-on fails, while device passwords and local accounts keep working; \"xmpp oidc status\" checks the provider"));
     }
 }

@@ -219,4 +219,16 @@ final class LdapLoginTest extends LdapFixture {
                         assertDoesNotThrow(() -> command("other", "set trestle.test " + options)), "FAILURE", cause));
         assertEquals("success", logIn("alice", "secret"));
     }
+
+    @Test
+    void theAlarmEndsWhenTheSettingsAreCorrected() throws Exception {
+        ldap.addUser("alice");
+        configure("");
+        ldap.unavailable = true;
+        assertEquals("temporary-auth-failure", logIn("alice", "secret"));
+        assertEquals(1, service().now().size());
+        ldap.unavailable = false;
+        configure("--user-filter (uid=*)");
+        assertEquals(List.of(), service().now());
+    }
 }

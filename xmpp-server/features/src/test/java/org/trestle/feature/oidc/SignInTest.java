@@ -404,4 +404,13 @@ final class SignInTest extends SignInFixture {
         assertThrows(IllegalArgumentException.class, () -> configure(Map.of(OidcOption.MAX_DAYS, "0")));
         assertFalse(settings.get().toString().contains(TestProvider.SECRET));
     }
+
+    @Test
+    void theAlarmEndsWhenTheSettingsAreCorrected() throws Exception {
+        configure(Map.of(OidcOption.ISSUER, provider.issuer() + "/mistyped"));
+        assertThrows(SignInFailure.class, providers::reload);
+        assertEquals(1, providers.now().size());
+        configure(Map.of());
+        assertEquals(List.of(), providers.now());
+    }
 }

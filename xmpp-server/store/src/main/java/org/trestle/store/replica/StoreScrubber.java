@@ -32,6 +32,9 @@ final class StoreScrubber {
 
     private static final String SCRUB = "store-scrub";
 
+    /** Announces a scrub without differences, after which a member that has reported one looks again. */
+    private static final String INTACT = "store-intact";
+
     /** A step reads at most about 512 KiB, so this pause limits the scrub to 10 MiB/s. */
     private static final Duration MIN_PAUSE = Duration.ofMillis(50);
 
@@ -62,6 +65,13 @@ final class StoreScrubber {
         scrubs = registry.counter("store.scrubs");
         cluster.rpc().register(SCRUB, request -> {
             request();
+            return CompletableFuture.completedFuture(new byte[0]);
+        });
+        cluster.rpc().register(INTACT, request -> {
+            StoreHealth health = worker.health();
+            if (health.isComplete() && health.problem() != null) {
+                request();
+            }
             return CompletableFuture.completedFuture(new byte[0]);
         });
     }
@@ -135,6 +145,14 @@ final class StoreScrubber {
                 DigestExchange.await(
                         cluster.rpc().call(peer, SCRUB, new byte[0]).exceptionally(lost -> new byte[0]));
             }
+        }
+        if (result.differing().isEmpty()
+                && worker.health().problem() == null
+                && cluster.level() >= Cluster.LEVEL_CUSTODY) {
+            // A member that misses this looks again after its retry interval.
+            rpc.peers()
+                    .forEach(peer ->
+                            cluster.rpc().call(peer, INTACT, new byte[0]).exceptionally(lost -> new byte[0]));
         }
         return result;
     }

@@ -268,6 +268,24 @@ final class StoreDamageTest extends StoreFixture {
     }
 
     @Test
+    void aDifferenceIsNoLongerReportedOnceTheOtherMemberFindsNone() throws Exception {
+        fill(2);
+        Counter first = cluster.node(0).registry.counter("store.scrubs");
+        Counter second = cluster.node(1).registry.counter("store.scrubs");
+        cluster.advanceAndAwait(Duration.ofMinutes(1), () -> first.count() > 0 && second.count() > 0);
+        StoreFileEditor.execute(cluster.node(1), FORGET_FIRST_MESSAGE);
+        verify(0);
+        assertEquals(
+                "differs from the copy on node1; has 2 more records",
+                store(0).health().problem());
+
+        StoreFileEditor.execute(cluster.node(0), FORGET_FIRST_MESSAGE);
+        assertEquals(Set.of(), verify(1).differing());
+
+        cluster.advanceAndAwait(Duration.ofSeconds(10), () -> store(0).health().problem() == null);
+    }
+
+    @Test
     void aCatchUpKeepsTheRecordsThatNoOtherMemberHas() throws Exception {
         fill(2);
         StoreFileEditor.execute(cluster.node(0), FORGET_FIRST_MESSAGE);

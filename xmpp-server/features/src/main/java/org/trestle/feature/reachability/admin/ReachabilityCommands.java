@@ -158,6 +158,8 @@ public final class ReachabilityCommands implements Subsystem {
         evidence.nodes()
                 .forEach(node -> node.latest(ExternalTrafficObservation.Kind.JOIN_HOST, 0)
                         .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
+                        .filter(sighting -> !UnexpectedHostHeaderDetector.publishedNames(parts)
+                                .contains(sighting.detail()))
                         .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
         if (!evidence.silent().isEmpty()) {
             found.add(DiagnosticFinding.silentNodes(evidence.silent()));

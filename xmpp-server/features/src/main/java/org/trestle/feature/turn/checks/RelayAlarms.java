@@ -17,6 +17,7 @@ import org.trestle.turn.relay.RelayRefusal;
 
 /**
  * Raises an alarm when this node's relay has recently refused credentials that appear to come from a legitimate client.
+ * The alarm ends when that client obtains an allocation.
  */
 public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
@@ -49,7 +50,7 @@ public final class RelayAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         Instant since = clock.get().minus(REFUSAL_WINDOW);
-        return journal.refusals().stream()
+        return journal.unresolvedRefusals().stream()
                 .filter(line -> line.last().isAfter(since) && indicatesMisconfiguration(line))
                 .findFirst()
                 .map(RelayAlarms::alarm)

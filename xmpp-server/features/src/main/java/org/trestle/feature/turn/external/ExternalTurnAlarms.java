@@ -1,10 +1,13 @@
 package org.trestle.feature.turn.external;
 
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.alarm.Alarm;
@@ -13,7 +16,8 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
 import org.trestle.feature.turn.external.ExternalTurnServerStatus.Status;
 
-/** Raises alarms for unusable external TURN servers. It tests an allocation on each server once a minute. */
+/** Raises alarms for unusable external TURN servers. It tests an allocation on each server once a minute, and
+ * after a change of the servers. */
 public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ExternalTurnAlarms.class);
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
@@ -24,7 +28,8 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
     private final ExternalTurnServerStore relays;
     private final Timers timers;
     private final ExecutorService thread;
-    private volatile List<Alarm> alarms = List.of();
+    private volatile Map<ExternalTurnServer, Alarm> alarms = Map.of();
+    private volatile @Nullable List<ExternalTurnServer> checked;
     private volatile boolean open = true;
 
     public ExternalTurnAlarms(ExternalTurnServerStore relays, Timers timers) {
@@ -41,23 +46,29 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
         if (!open) {
             return;
         }
+        submitCheck();
+        timers.after(CHECK_INTERVAL, this::scheduleCheck);
+    }
+
+    private void submitCheck() {
         try {
             thread.execute(this::check);
         } catch (RejectedExecutionException busy) {
             log.debug("postponed the check of the external TURN servers: {}", busy.getMessage());
         }
-        timers.after(CHECK_INTERVAL, this::scheduleCheck);
     }
 
     public void check() {
-        List<Alarm> found = new ArrayList<>();
-        for (ExternalTurnServer relay : relays.list()) {
+        List<ExternalTurnServer> servers = relays.list();
+        checked = servers;
+        Map<ExternalTurnServer, Alarm> found = new HashMap<>();
+        for (ExternalTurnServer relay : servers) {
             Status status = open ? relays.condition(relay, timers.now()).status() : Status.SUCCESS;
             if (status != Status.SUCCESS) {
-                found.add(alarm(relay, status));
+                found.put(relay, alarm(relay, status));
             }
         }
-        alarms = List.copyOf(found);
+        alarms = Map.copyOf(found);
     }
 
     private static Alarm alarm(ExternalTurnServer relay, Status status) {
@@ -91,7 +102,11 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
 
     @Override
     public List<Alarm> now() {
-        return alarms;
+        List<ExternalTurnServer> servers = relays.list();
+        if (checked != null && !servers.equals(checked)) {
+            submitCheck();
+        }
+        return servers.stream().map(alarms::get).filter(Objects::nonNull).toList();
     }
 
     @Override

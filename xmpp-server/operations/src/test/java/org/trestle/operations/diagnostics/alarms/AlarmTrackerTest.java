@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
@@ -37,6 +39,7 @@ import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
@@ -159,6 +162,8 @@ final class AlarmTrackerTest implements Timers {
             source.check();
             assertEquals("[turnServerUnavailable connectFailure]", types(source));
             assertEquals(relay.id(), source.now().get(0).about());
+            relays.delete(relay.id()).toCompletableFuture().get(60, TimeUnit.SECONDS);
+            assertEquals("[]", types(source), "the alarm does not wait for the next check");
         }
     }
 
@@ -270,5 +275,44 @@ final class AlarmTrackerTest implements Timers {
         assertEquals(
                 List.of(Alarm.TASK_FAILING, "type"),
                 alarms.active().stream().map(each -> each.alarm().type()).toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "bridge, bridge",
+        "1800000000:al, 1800000009:al",
+        "al:1800000000, al:1800000009",
+        "1800000000, 1800000009"
+    })
+    void theRelaysAlarmEndsWhenTheRefusedClientIsServed(String refused, String served) {
+        RelayEventLogger journal = new RelayEventLogger(() -> now.toEpochMilli());
+        RelayAlarms source = new RelayAlarms(journal, this::now);
+        AllocationView own = allocation("192.0.2.7", served);
+        for (int round = 0; round < 2; round++) {
+            journal.refused(own.client(), refused, RelayRefusal.WRONG_PASSWORD, "");
+            journal.opened(allocation("192.0.2.7", "colleague"));
+            journal.opened(allocation("192.0.2.8", served));
+            assertEquals("[turnCredentialsRefused authenticationFailure]", types(source));
+            journal.opened(own);
+            assertEquals("[]", types(source));
+        }
+        assertEquals(2, journal.refusals().get(0).count());
+    }
+
+    private static AllocationView allocation(String address, String user) {
+        TransportAddress client = TransportAddress.of(new InetSocketAddress(address, 4000));
+        return new AllocationView(
+                1,
+                new FiveTuple(client, client, Transport.UDP),
+                user,
+                user,
+                "epoch 1",
+                List.of(),
+                false,
+                0,
+                600,
+                List.of(),
+                0,
+                new AllocationView.Counts(0, 0, 0, 0, 0));
     }
 }
