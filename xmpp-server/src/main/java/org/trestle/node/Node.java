@@ -13,7 +13,6 @@ import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
-import org.trestle.runtime.config.OutboundHttpOptions;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiException;

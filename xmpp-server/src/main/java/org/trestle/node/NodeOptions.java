@@ -18,7 +18,6 @@ import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
-import org.trestle.runtime.config.OutboundHttpOptions;
 import org.trestle.runtime.process.InstallationEnvironment;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.relay.TurnConfig;

@@ -348,7 +348,7 @@ final class CertificateFilesTest {
         }
         write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
         write("wrong", "barley\n".getBytes(StandardCharsets.UTF_8));
-        fails("xmpp certs server.pfx server.pfx");
+        fails("xmpp certs server.pfx");
         assertTrue(
                 shown.toString()
                         .contains(
@@ -360,10 +360,30 @@ final class CertificateFilesTest {
         succeeds("pki unlock server.pfx --password-file password");
         succeeds("xmpp certs server.key server.crt");
         succeeds("xmpp certs server.pfx server.pfx");
+        succeeds("xmpp certs server.pfx");
+        assertTrue(shown.toString().contains("using server.crt, which was unpacked earlier"), shown.toString());
         node.files().store("server.key", PemText.write(TestCa.ec("secp256r1").getPrivate()));
         byte[] other = node.files().read("server.key");
         succeeds("pki unlock server.pfx --password-file password");
         assertArrayEquals(other, node.files().read("server.key.1"), "another key of that name is kept");
+    }
+
+    @Test
+    void aSingleFileMustHoldTheKeyAndTheCertificate() throws Exception {
+        Issued issued = root.issue(new CertificateSpec("CN=a", "example.com", "example.net"));
+        write("key", issued.keyPem());
+        write("chain", PemText.write(issued.holder(), root.certificate()));
+        write(
+                "both",
+                PemText.write(issued.holder(), root.certificate(), issued.key().getPrivate()));
+        for (String command : List.of("xmpp certs", "turn certs", "xmpp multi_domain add example.net")) {
+            fails(command + " key");
+            assertTrue(shown.toString().contains("key holds no certificate; give"), shown.toString());
+            fails(command + " chain");
+            assertTrue(shown.toString().contains("chain holds no private key; give"), shown.toString());
+            succeeds(command + " both");
+        }
+        assertNotNull(node.state().certificate());
     }
 
     private Issued live(String name, String host) throws Exception {

@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.net.ServerIdentity;
@@ -19,7 +22,10 @@ import org.trestle.runtime.pki.TlsIdentityFileReader;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Loads the key and certificate that a command specifies as {@code <key-file> <crt-file> [<crt-bundle>] [--force]}. */
+/**
+ * Loads the key and certificate that a command specifies as {@code <key-file> [<crt-file>] [<crt-bundle>] [--force]}. A single
+ * file must contain both.
+ */
 public final class TlsIdentityArgumentLoader {
     static final String FORCE = "--force";
 
@@ -70,7 +76,16 @@ public final class TlsIdentityArgumentLoader {
             found.add(files.find(request.terminal(), name));
         }
         try {
+            if (found.size() == 1) {
+                requireKeyAndCertificate(found.get(0));
+                found.add(found.get(0));
+            }
+            String given = found.get(1).name();
             ServerIdentity identity = identity(found);
+            if (!given.equals(found.get(1).name())) {
+                request.progress("using " + found.get(1).name() + ", which was unpacked earlier; if " + given
+                        + " has changed since, run \"pki unlock " + given + "\" and repeat this command");
+            }
             List<String> objections = validator.objections(identity, domain, Instant.now());
             if (!objections.isEmpty() && !request.has(FORCE)) {
                 throw new ConsoleException("clients would refuse " + identity.certificateFile() + ": "
@@ -102,6 +117,19 @@ public final class TlsIdentityArgumentLoader {
             // throws an error that says so, which is more helpful than the one caught here.
             locked.key();
             throw unusable;
+        }
+    }
+
+    private static void requireKeyAndCertificate(PkiFile only) throws PkiException {
+        List<Object> objects = only.objects();
+        if (objects.stream().anyMatch(PKCS12PfxPdu.class::isInstance)) {
+            return;
+        }
+        boolean hasKey =
+                objects.stream().anyMatch(each -> each instanceof PrivateKeyInfo || EncryptedKeys.isEncrypted(each));
+        if (!hasKey || objects.stream().noneMatch(X509CertificateHolder.class::isInstance)) {
+            throw new PkiException(only.name() + " holds no " + (hasKey ? "certificate" : "private key")
+                    + "; give the key's file and then the certificate's, or one file with both");
         }
     }
 

@@ -2,14 +2,16 @@ package org.trestle.admin.settings;
 
 import java.io.IOException;
 import java.util.Objects;
-import org.trestle.runtime.console.CaBundle;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.pki.CaBundle;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
 /** The options of the commands whose arguments are the URL of an S3 bucket and its access key. */
 public final class BucketOptions {
+    private static final int MAX_BUNDLE_CHARS = 256 * 1024;
+
     public static final String USAGE =
             "[--secret-file FILE] [--token-file FILE] [--credentials SOURCE] [--region REGION] [--virtual-host] [--bundle FILE]";
 
@@ -19,6 +21,10 @@ public final class BucketOptions {
     public static S3Location location(ConsoleRequest request) throws ConsoleException, IOException {
         String bundle = request.option("--bundle");
         String trust = bundle == null ? "" : CaBundle.read(request, bundle);
+        if (trust.length() > MAX_BUNDLE_CHARS) {
+            throw new ConsoleException(
+                    bundle + " has more than 256 KiB of certificates; give only the CA of the endpoint");
+        }
         String accessKey = request.argumentOrNull(1);
         boolean hasToken = request.has("--token-file");
         try {

@@ -183,11 +183,6 @@ public final class TurnListenerCommands {
             return Confirmation.of("the relay uses the certificate of the node: "
                     + turn.status().certificateFile());
         }
-        if (request.arguments().size() == 1) {
-            throw new ConsoleException(
-                    "the certificate is missing; usage: turn certs <key-file> <crt-file> [<crt-bundle>], or turn certs"
-                            + " none");
-        }
         TlsIdentityArgumentLoader.LoadedIdentity found = identities.find(request, 0, null);
         String advertised = turn.status().tlsName();
         if (!advertised.isEmpty() && !found.identity().covers(advertised)) {

@@ -1,8 +1,6 @@
 package org.trestle.operations.syslog;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +9,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.error.ErrorCategory;
-import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -20,6 +17,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.pki.CaBundle;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
 import org.trestle.runtime.settings.LocalSyslogSettings;
 import org.trestle.runtime.settings.LocalSyslogSettings.Server;
@@ -135,7 +133,7 @@ public final class SyslogCommands implements Subsystem {
         if (file != null && transport != Transport.TLS) {
             throw new ConsoleException("a certificate bundle can be used only with --transport tls");
         }
-        String trust = file == null ? null : trust(request.terminal().file(file), file);
+        String trust = file == null ? null : CaBundle.read(request, file);
         Server server = new Server(host(request.argument(0)), port(request, transport.port()), transport, trust);
         change(state -> state.with(server));
         return changes.current().syslog().enabled()
@@ -152,18 +150,6 @@ public final class SyslogCommands implements Subsystem {
                 .filter(each -> each.label().equals(word.toLowerCase(Locale.ROOT)))
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException("\"" + word + "\" is not a transport; use tcp, udp or tls"));
-    }
-
-    private static String trust(byte[] file, String name) throws ConsoleException {
-        String pem = new String(file, StandardCharsets.US_ASCII);
-        try {
-            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
-                return pem;
-            }
-        } catch (GeneralSecurityException unreadable) {
-            throw new ConsoleException(name + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);
-        }
-        throw new ConsoleException(name + " contains no PEM certificates");
     }
 
     private static String host(String text) throws ConsoleException {

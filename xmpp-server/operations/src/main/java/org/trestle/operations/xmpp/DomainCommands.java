@@ -113,11 +113,6 @@ public final class DomainCommands implements Subsystem {
     private Confirmation add(ConsoleRequest request) throws ConsoleException, IOException {
         String domain = DomainArguments.hostName(request.argument(0));
         String key = request.argumentOrNull(1);
-        String certificate = request.argumentOrNull(2);
-        if (key != null && certificate == null) {
-            throw new ConsoleException(
-                    "a key needs its certificate; usage: xmpp multi_domain add <domain> <key-file> <crt-file>");
-        }
         TlsIdentityArgumentLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
         HostedDomain.Identity identity = found == null ? null : found.packed();
         ComponentArguments.checkNewDomain(cluster.tables(), callBridges, domain);

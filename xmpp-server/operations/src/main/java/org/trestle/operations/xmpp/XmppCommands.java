@@ -296,10 +296,6 @@ public final class XmppCommands {
             return Confirmation.of("this node uses its own self-signed certificate: "
                     + xmpp.status().certificateFile());
         }
-        if (request.arguments().size() == 1) {
-            throw new ConsoleException(
-                    "the certificate file is missing; usage: xmpp certs <key-file> <crt-file> [<crt-bundle>]");
-        }
         String domain = settings.domain();
         TlsIdentityArgumentLoader.LoadedIdentity found = identities.find(request, 0, domain);
         identities.warnAboutMissingNames(

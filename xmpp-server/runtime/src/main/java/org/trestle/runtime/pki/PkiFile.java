@@ -1,6 +1,7 @@
 package org.trestle.runtime.pki;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -100,6 +101,11 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
             throw new PkiException(name + " holds a certificate that Java cannot read: " + last.getMessage(), last);
         }
         return certificates;
+    }
+
+    /** Returns the {@link #readable} certificates in PEM format, without any key or other text that the file contains. */
+    public String certificatesAsPem() throws PkiException {
+        return new String(PemText.write(readable().toArray()), StandardCharsets.US_ASCII);
     }
 
     private static String instead(List<Object> objects) {

@@ -6,7 +6,9 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.ASN1Encodable;
@@ -34,6 +36,7 @@ import org.bouncycastle.openssl.X509TrustedCertificateBlock;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
+import org.bouncycastle.util.io.pem.PemReader;
 
 /**
  * Parses key and certificate files from any program. It accepts PEM (RFC 7468) in any Unicode encoding, with
@@ -45,7 +48,11 @@ final class PkiReader {
     private static final String BEGIN = "-----BEGIN ";
     private static final String DASHES = "-----";
     private static final int SEQUENCE = 0x30;
-    private static final int KEY_STORE_OF_JAVA = 0xfe;
+
+    /** The first bytes of JKS and JCEKS files. */
+    private static final Set<String> JAVA_KEY_STORES = Set.of("feedfeed", "cececece");
+
+    private static final String ZIP_ARCHIVE = "504b0304";
 
     private PkiReader() {}
 
@@ -57,10 +64,15 @@ final class PkiReader {
         if (bytes.length == 0) {
             throw new PkiException(name + " is empty");
         }
-        if (bytes[0] == SEQUENCE) {
+        // The tag of a sequence is also the digit 0, with which the text before a PEM block may begin.
+        if (bytes[0] == SEQUENCE && !text(bytes).contains(BEGIN)) {
             return der(name, bytes);
         }
-        if ((bytes[0] & 0xff) == KEY_STORE_OF_JAVA && bytes.length > 1 && (bytes[1] & 0xff) == 0xed) {
+        String magic = HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 4));
+        if (magic.equals(ZIP_ARCHIVE)) {
+            throw new PkiException(name + " is a ZIP archive; unpack it, and give the files that it contains");
+        }
+        if (JAVA_KEY_STORES.contains(magic)) {
             throw new PkiException(name + " is a Java key store (.jks); \"keytool -importkeystore -srckeystore " + name
                     + " -destkeystore new.pfx -deststoretype PKCS12\" converts it to a file that \"pki "
                     + "unlock\" reads");
@@ -115,6 +127,10 @@ final class PkiReader {
         try (PEMParser parser = new PEMParser(new StringReader(clean))) {
             return kinds(parser.readObject());
         } catch (IOException | RuntimeException unreadable) {
+            List<Object> mislabeled = ignoringLabel(clean);
+            if (!mislabeled.isEmpty()) {
+                return mislabeled;
+            }
             if (String.valueOf(unreadable.getMessage()).startsWith("unrecognised object")) {
                 return List.of(new Other(kind));
             }
@@ -122,6 +138,15 @@ final class PkiReader {
                     name + " is damaged: the content of the block \"" + kind + "\" is invalid: "
                             + unreadable.getMessage(),
                     unreadable);
+        }
+    }
+
+    /** Identifies a block by its content, or returns nothing. A Windows CA, for example, labels PKCS #7 as a certificate. */
+    private static List<Object> ignoringLabel(String block) {
+        try (PemReader reader = new PemReader(new StringReader(block))) {
+            return kinds(kind(ASN1Sequence.getInstance(reader.readPemObject().getContent())));
+        } catch (IOException | RuntimeException unknown) {
+            return List.of();
         }
     }
 
@@ -167,7 +192,7 @@ final class PkiReader {
                         new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
                         RSAPrivateKey.getInstance(object));
             }
-            return object.getObjectAt(2) instanceof ASN1OctetString
+            return object.size() > 2 && object.getObjectAt(2) instanceof ASN1OctetString
                     ? PrivateKeyInfo.getInstance(object)
                     : new PKCS12PfxPdu(Pfx.getInstance(object));
         }

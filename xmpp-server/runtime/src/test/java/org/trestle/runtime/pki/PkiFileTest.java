@@ -10,13 +10,16 @@ import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cms.CMSAbsentContent;
 import org.bouncycastle.cms.CMSProcessableByteArray;
 import org.bouncycastle.cms.CMSSignedDataGenerator;
 import org.bouncycastle.util.CollectionStore;
@@ -24,6 +27,10 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.ServerIdentity;
 
 /** Tests the same keys and certificates in the file formats that operators have. */
@@ -216,5 +223,35 @@ final class PkiFileTest {
             writer.writeObject(new PemObject(label, object.toASN1Primitive().getEncoded()));
         }
         return utf8(text.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CERTIFICATE", "PKCS7", "PKCS #7 SIGNED DATA", "CMS", "X509 CERTIFICATE"})
+    void aBlockIsJudgedByItsContent(String label) throws Exception {
+        CMSSignedDataGenerator bundle = new CMSSignedDataGenerator();
+        bundle.addCertificates(new CollectionStore<>(both()));
+        byte[] chain = PemText.write(
+                new PemObject(label, bundle.generate(new CMSAbsentContent()).getEncoded()));
+        String pem = new PkiFile("certnew.p7b", chain).certificatesAsPem();
+        assertEquals(
+                Set.of(issued.certificate(), root.certificate()),
+                Set.copyOf(RemoteServerTrustManager.certificates(pem)));
+        byte[] single = PemText.write(new PemObject(label, issued.holder().getEncoded()));
+        assertEquals(List.of(issued.holder()), new PkiFile("single", single).certificates());
+    }
+
+    @Test
+    void textBeforeABlockMayBeginWithTheDigitZero() throws Exception {
+        String text = "0 s:CN = example.com\n" + new String(PemText.write(issued.holder()), StandardCharsets.US_ASCII);
+        assertEquals(List.of(issued.holder()), new PkiFile("copied", utf8(text)).certificates());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"feedfeed00000002, keytool", "cececece00000002, keytool", "504b03041400, unpack it"})
+    void aContainerIsRefusedWithTheNextStep(String start, String advice) {
+        PkiFile file = new PkiFile("site.crt", HexFormat.of().parseHex(start));
+        assertTrue(
+                String.valueOf(assertThrows(PkiException.class, file::objects).getMessage())
+                        .contains(advice));
     }
 }

@@ -297,12 +297,8 @@ public final class EdgeCommands {
 
     private Confirmation publish(ConsoleRequest request) throws ConsoleException, IOException {
         String name = publicName(request.argument(0));
-        if (request.arguments().size() == 2) {
-            throw new ConsoleException(
-                    "a key needs its certificate; usage: trestle edge publish <host-name> <key-file> <crt-file>");
-        }
         TlsIdentityArgumentLoader.LoadedIdentity identity =
-                request.arguments().size() > 2 ? parts.identities().find(request, 1, name) : null;
+                request.arguments().size() > 1 ? parts.identities().find(request, 1, name) : null;
         String done = publish(request, name, identity);
         warnAboutSilentEdges(request);
         return Confirmation.of(done);

@@ -1,17 +1,17 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.runtime.console.SecretFileParser;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -44,15 +44,12 @@ final class NotificationCredentialFiles {
         if (file == null) {
             return OutboundHttpDefaults.trust(null, remedy);
         }
-        String pem = new String(read(file), StandardCharsets.US_ASCII);
         try {
-            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
-                return RemoteServerTrustManager.context(pem, remedy);
-            }
-        } catch (CertificateException unreadable) {
-            throw new IOException(file + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);
+            return RemoteServerTrustManager.context(
+                    new PkiFile(file.toString(), read(file)).certificatesAsPem(), remedy);
+        } catch (PkiException unusable) {
+            throw new IOException(unusable.getMessage(), unusable);
         }
-        throw new IOException(file + " contains no PEM certificates");
     }
 
     private static byte[] read(Path file) throws IOException {

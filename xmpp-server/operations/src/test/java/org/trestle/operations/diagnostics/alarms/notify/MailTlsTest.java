@@ -111,7 +111,8 @@ final class MailTlsTest {
     @Test
     void anUnusableFileIsReported() throws Exception {
         try (MailServer server = server(Security.TLS, new TestCa.CertificateSpec("CN=mail", "localhost"))) {
-            assertTrue(refusal(server, Security.TLS, password).startsWith(password + " contains no PEM certificates"));
+            assertTrue(refusal(server, Security.TLS, password)
+                    .startsWith(password + " holds neither keys nor certificates"));
             Files.delete(password);
             assertEquals("there is no file " + password, refusal(server, Security.TLS, bundle));
         }

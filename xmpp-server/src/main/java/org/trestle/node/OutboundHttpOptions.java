@@ -1,25 +1,24 @@
-package org.trestle.runtime.config;
+package org.trestle.node;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.base.address.IpNetwork;
-import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.net.outbound.OutboundProxySelector;
+import org.trestle.runtime.config.ConfigurationException;
+import org.trestle.runtime.config.Options;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.pki.PkiFile;
 
 /** Reads the section {@code trestle.outbound}. */
-public final class OutboundHttpOptions {
+final class OutboundHttpOptions {
     private static final String PROXY = "trestle.outbound.proxy";
     private static final String BUNDLE = "trestle.outbound.bundle";
 
     private OutboundHttpOptions() {}
 
-    public static OutboundHttpDefaults read(Options options) throws ConfigurationException {
+    static OutboundHttpDefaults read(Options options) throws ConfigurationException {
         List<String> direct = options.list("trestle.outbound.no-proxy", "domains, addresses and networks", entry -> {
             if (entry.contains("/")) {
                 return IpNetwork.of(entry).toString();
@@ -44,13 +43,9 @@ public final class OutboundHttpOptions {
             return null;
         }
         try {
-            String pem = TextDecoder.decode(Files.readAllBytes(file));
-            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
-                return pem;
-            }
-        } catch (IOException | CertificateException unusable) {
-            throw options.invalid(BUNDLE, "a readable file with certificates in PEM format");
+            return PkiFile.of(file).certificatesAsPem();
+        } catch (PkiException unusable) {
+            throw options.invalid(BUNDLE, "a readable file with certificates (" + unusable.getMessage() + ")");
         }
-        throw options.invalid(BUNDLE, "a file with at least one certificate");
     }
 }
