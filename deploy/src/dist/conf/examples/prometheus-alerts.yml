@@ -35,6 +35,14 @@ groups:
         annotations:
           summary: 'No node has heard from the member {{ $labels.member }}.'
           description: 'Start that node. If it is permanently lost, replace it.'
+      - alert: TrestleMemberNotServing
+        expr: 'max(alarms_active{job="trestle",type="xmppClusterPeerMissing"}) > 0 unless on () max by (member) (max_over_time(cluster_member_up{job="trestle"}[2m])) == 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A member answers at times, but does not serve.'
+          description: 'Run "xmpp alarms" for its name, and check whether it fails at each start.'
       - alert: TrestleNoFailureTolerance
         expr: 'max(cluster_failure_tolerance{job="trestle"}) == 0 and max(cluster_voters{job="trestle"}) > 1'
         for: 10m

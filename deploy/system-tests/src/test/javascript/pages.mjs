@@ -61,6 +61,14 @@ async function visit() {
   await page.locator(".steps .done").filter({ hasText: "Add users" }).waitFor();
   await page.locator(".steps .next").getByRole("link", { name: "Add a call bridge" }).waitFor();
   await picture("dashboard");
+  // A member that fails at each start counts as up for a moment, but its alarm must stay visible.
+  const restarting = { type: "xmppClusterPeerMissing", about: "node3", failureReason: "error",
+    words: "the node node3 (10.0.0.3:5290) is running, but does not serve yet: its disk was full", cure: "if this lasts, free some disk space on 10.0.0.3" };
+  await page.route("**/xmpp/alarms", (route) => route.fulfill({ json: { alarms: [restarting] } }));
+  await page.reload();
+  await page.getByText(restarting.words).waitFor();
+  await picture("dashboard-restarting");
+  await page.unroute("**/xmpp/alarms");
   // What the real doctor finds depends on this machine's resolvers, so each of its results is supplied here.
   const blocked = { layer: "network", stops: ["media"], words: "UDP port 3478 does not answer", cure: "allow it in the firewall", result: "failed" };
   const untested = { question: "media", result: "notVerified", because: { ...blocked, stops: [], result: "notVerified" } };

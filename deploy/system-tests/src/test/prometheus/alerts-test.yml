@@ -68,6 +68,18 @@ tests:
           - { labels: '{alertname="TrestleMemberDown"}', value: 1 }
           - { labels: '{alertname="TrestleNoFailureTolerance"}', value: 1 }
 
+  - name: a node is restarted in vain
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '1x30' }
+      - { series: 'cluster_member_up{job="trestle",instance="n1",member="node3"}', values: '0 1 0 1 0 1 0 1 0 1 0' }
+      - { series: 'alarms_active{job="trestle",instance="n1",type="xmppClusterPeerMissing"}', values: '1x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="TrestleMemberNotServing"}', value: 1 }
+
   - name: the quorum is lost
     interval: 1m
     input_series:

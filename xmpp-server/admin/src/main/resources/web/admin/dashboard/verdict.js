@@ -28,8 +28,6 @@ import {describe, electionTimes} from './timeline.js';
 
 /** A node that has been down for less time is probably restarting, so its removal is not offered. */
 const OFFER_REMOVAL_AFTER_MILLIS = 15 * 60_000;
-/** These alarms are derived from the status instead, in more detail. */
-const DERIVED_ALARMS = ['xmppClusterQuorumLost', 'xmppClusterPeerMissing'];
 
 /** The first estimate of each event's time, cached because later estimates vary slightly. */
 const eventTimes = /** @type {Map<string, number>} */ (new Map());
@@ -119,6 +117,14 @@ const alarm = ({type, words, cure}) =>
   ({sign: 'care', title: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, cause: hasText(`alarm.${type}`) ? words : '', remedy: qualifyCommands(cure), english: true});
 
 /**
+ * Returns whether the status shows an alarm's problem in more detail. It does not for a node that answers, but does not serve.
+ * @param {import('../api-types.js').Alarm} alarm
+ * @param {Peer[]} lost
+ */
+const isDerived = ({type, about}, lost) =>
+  type === 'xmppClusterQuorumLost' || (type === 'xmppClusterPeerMissing' && lost.some(({name}) => name === about));
+
+/**
  * Returns a problem if call bridges are configured and none is connected.
  * @param {DashboardData} seen
  * @returns {Problem[]}
@@ -150,7 +156,7 @@ export function computeVerdict(data) {
       problems: [], caption: t('unresponsive.caption', {time: formatTime(data.silentSince)})};
   }
   const problems = [...lost.filter((peer) => !hasOtherAlarm(peer, data)).map((peer) => missingPeer(peer, data)),
-    ...data.alarms.filter((each) => !DERIVED_ALARMS.includes(each.type)).map(alarm),
+    ...data.alarms.filter((each) => !isDerived(each, lost)).map(alarm),
     ...(isServing(data) ? absentBridges(data) : [])];
   if (!isServing(data)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
