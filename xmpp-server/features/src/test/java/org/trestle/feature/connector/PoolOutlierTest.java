@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -114,6 +115,16 @@ final class PoolOutlierTest extends PoolFixture {
     void anErrorThatBlamesTheCallerCausesNoSuspicion(Condition condition) throws Exception {
         broken.refusal = condition;
         beginCalls(4);
+        assertEquals(4, broken.joins().size());
+        assertFalse(isSuspected());
+    }
+
+    @Test
+    void strangersCauseNoSuspicion() throws Exception {
+        cluster.openToTemporaryUsers(TestCluster.DOMAIN);
+        for (int i = 0; i < 4; i++) {
+            join(user(AnonymousUsernames.next()), "n" + i);
+        }
         assertEquals(4, broken.joins().size());
         assertFalse(isSuspected());
     }
