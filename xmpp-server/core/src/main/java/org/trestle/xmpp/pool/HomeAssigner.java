@@ -1,5 +1,6 @@
 package org.trestle.xmpp.pool;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.budget.Principal;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.base.time.Retry;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.JingleMessageDetector;
 import org.trestle.protocol.stanza.Message;
@@ -48,7 +53,12 @@ public final class HomeAssigner implements AutoCloseable {
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "the server cannot remember another room for this sender; destroy the persistent rooms that are not needed");
 
-    private static final int MAX_CLAIM_ATTEMPTS = 3;
+    /** How long an instance's new call waits for the end of another instance's call at that address, and for the count that confirms it. */
+    private static final Duration HANG_UP_TIME = Duration.ofSeconds(2);
+
+    private static final Duration COUNT_TIME = Duration.ofSeconds(10);
+    private static final Duration CLAIM_RETRY_DELAY = Duration.ofMillis(250);
+    private static final int MAX_CLAIM_ATTEMPTS = 50;
     private static final int MAX_DELETIONS_PER_STEP = 1000;
 
     private final Pools pools;
@@ -59,8 +69,10 @@ public final class HomeAssigner implements AutoCloseable {
     private final JidPriorityClassifier priorities;
     private final HomeBudget budget;
 
-    /** The commits for which the instances' stanzas from each address wait. */
-    private final Map<Jid, CompletableFuture<?>> claims = new ConcurrentHashMap<>();
+    private record Claimant(String session, Jid address) {}
+
+    /** The commits for which an instance's stanzas from an address wait. */
+    private final Map<Claimant, CompletableFuture<?>> claims = new ConcurrentHashMap<>();
 
     /** The addresses whose acceptance this node is committing. */
     private final Set<Jid> acceptances = ConcurrentHashMap.newKeySet();
@@ -230,31 +242,45 @@ public final class HomeAssigner implements AutoCloseable {
     /** Binds an address to the instance that sends from it. Returns what the stanza must wait for, so that its answers find that instance. */
     @Nullable
     CompletionStage<?> claim(Stanza stanza, Jid address, String session) {
-        CompletableFuture<?> earlier = claims.get(address);
+        Claimant claimant = new Claimant(session, address);
+        CompletableFuture<?> earlier = claims.get(claimant);
         AddressUse use = AddressUse.ofOutput(stanza);
         if (use == AddressUse.NONE || (earlier != null && !use.needsPlacement())) {
             return earlier;
         }
-        CompletionStage<?> commit = earlier != null ? earlier : tryClaim(stanza, use, address, session);
-        if (commit == null) {
+        long startNanos = pools.timers().nanos();
+        Supplier<@Nullable CompletionStage<?>> attempt = () -> tryClaim(stanza, use, address, session, startNanos);
+        CompletionStage<?> step = earlier != null ? earlier : attempt.get();
+        if (step == null) {
             return null;
         }
-        CompletableFuture<?> claim = repeat(commit, () -> tryClaim(stanza, use, address, session), MAX_CLAIM_ATTEMPTS)
-                .toCompletableFuture();
-        claims.put(address, claim);
-        claim.whenComplete((done, failure) -> claims.remove(address, claim));
+        CompletableFuture<?> claim = repeat(step, attempt, MAX_CLAIM_ATTEMPTS).toCompletableFuture();
+        claims.put(claimant, claim);
+        claim.whenComplete((done, failure) -> claims.remove(claimant, claim));
         return claim;
     }
 
-    /** A commit can lose against another node's, so the tables are read again after each. */
-    private static CompletionStage<Void> repeat(
-            @Nullable CompletionStage<?> commit, Supplier<@Nullable CompletionStage<?>> next, int attempts) {
-        return commit == null
-                ? CompletableFuture.completedFuture(null)
-                : commit.thenCompose(done -> repeat(attempts == 0 ? null : next.get(), next, attempts - 1));
+    /**
+     * A commit can time out or lose against another node's, so the tables are read again after each. A node that stops serving closes the
+     * connection, and the connector sends the stanza again.
+     */
+    private CompletionStage<Void> repeat(
+            @Nullable CompletionStage<?> step, Supplier<@Nullable CompletionStage<?>> next, int attempts) {
+        if (step == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return step.thenAccept(done -> {})
+                .exceptionallyCompose(
+                        failure -> FailureCauses.cause(failure) instanceof ClusterUnavailableException cause
+                                        && !(cause instanceof StateFullException)
+                                ? Retry.pause(pools.timers(), CLAIM_RETRY_DELAY)
+                                : CompletableFuture.failedFuture(failure))
+                .thenCompose(done ->
+                        repeat(attempts > 0 && pools.cluster().serving() ? next.get() : null, next, attempts - 1));
     }
 
-    private @Nullable CompletionStage<?> tryClaim(Stanza stanza, AddressUse use, Jid address, String session) {
+    private @Nullable CompletionStage<?> tryClaim(
+            Stanza stanza, AddressUse use, Jid address, String session, long startNanos) {
         CallPlacement placement = pools.placements().find(address);
         AddressHome home = homes.find(address);
         Instant now = pools.timers().now();
@@ -276,9 +302,7 @@ public final class HomeAssigner implements AutoCloseable {
         boolean rings =
                 use.beginsCall() || (stanza instanceof Message message && JingleMessageDetector.isProposal(message));
         if (placement != null) {
-            return rings && rooms.keeperOf(address) == null && placement.state() == State.IDLE
-                    ? endPlacement(placement)
-                    : null;
+            return rings && rooms.keeperOf(address) == null ? awaitEnd(placement, startNanos) : null;
         }
         PoolInstance current = instanceOf(home, instances);
         boolean isOwn = sender.equals(current);
@@ -298,6 +322,17 @@ public final class HomeAssigner implements AutoCloseable {
             return null;
         }
         return next != null && (home != null || budget.tryAdd(payer)) ? homes.putIfIdle(next) : null;
+    }
+
+    /** Ends another instance's placement once its call is over. Returns null if that call continues. */
+    private @Nullable CompletionStage<?> awaitEnd(CallPlacement placement, long startNanos) {
+        boolean isRunning = handover.hasBegun(placement.call());
+        if (placement.state() == State.IDLE && !isRunning) {
+            return endPlacement(placement);
+        }
+        return pools.timers().nanos() - startNanos < (isRunning ? HANG_UP_TIME : COUNT_TIME).toNanos()
+                ? Retry.pause(pools.timers(), CLAIM_RETRY_DELAY)
+                : null;
     }
 
     /** The home stays where it is, so no stanza waits for this commit. The next stanza repeats one that has failed. */

@@ -160,14 +160,19 @@ final class PoolHomesTest extends PoolFixture {
         startWorkingPool("a", "b");
         Peer ann = user("ann");
         instances.get(0).peer.send(jingle(call("n"), ann.jid, "session-initiate"));
-        pass(4);
+        ann.send(((Iq) ann.next()).result());
         instances.get(1).peer.send(jingle(call("n"), ann.jid, "session-initiate"));
+        pass(4);
+        assertEquals("[]", received(ann));
         assertEquals("a", reached(ann, call("n")).name);
 
         ann.send(jingle(null, call("n"), "session-terminate"));
-        pass(4);
+        cluster.settle();
+        instances.get(0).work();
+        cluster.settle();
         ann.inbox.clear();
         instances.get(1).peer.send(jingle(call("n"), ann.jid, "session-initiate"));
+        pass(4);
         assertEquals(call("n"), ann.next().from());
         assertEquals("b", reached(ann, call("n")).name);
     }
