@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.ProgramPolicy;
 import org.trestle.deploy.simulation.runtime.SimChannel;
@@ -22,7 +22,7 @@ public final class SimulatedConnector implements LocalComponents.Host {
 
     private final SimLoop loop;
     private final BooleanSupplier hasUnreadInput;
-    private final Consumer<String> commands;
+    private final Function<String, CompletionStage<?>> commands;
     private LocalComponents components;
 
     /** @param commands receives "promote" and "demote"; null if the connector does not control the program */
@@ -32,7 +32,7 @@ public final class SimulatedConnector implements LocalComponents.Host {
             DomainJid component,
             String secret,
             BooleanSupplier hasUnreadInput,
-            Consumer<String> commands) {
+            Function<String, CompletionStage<?>> commands) {
         this.loop = loop;
         this.hasUnreadInput = hasUnreadInput;
         this.commands = commands;
@@ -75,7 +75,6 @@ public final class SimulatedConnector implements LocalComponents.Host {
 
     @Override
     public CompletionStage<?> run(List<String> command, DomainJid component) {
-        commands.accept(command.get(0));
-        return CompletableFuture.completedFuture(null);
+        return commands.apply(command.get(0));
     }
 }

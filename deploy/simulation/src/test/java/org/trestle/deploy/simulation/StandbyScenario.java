@@ -46,7 +46,17 @@ final class StandbyScenario {
         /** No fault: the active program gets 30 messages at once. */
         BACKLOG,
         /** No fault: the standby waits for three times as long as an active stream would, and then takes over. */
-        LONG_WAIT
+        LONG_WAIT,
+        /** The only program starts for the first time while no node is reachable. */
+        FIRST_START_IN_OUTAGE,
+        /** Both programs do so. */
+        FIRST_START_OF_PAIR_IN_OUTAGE,
+        /** The only program restarts while no node is reachable. */
+        RESTART_IN_OUTAGE;
+
+        boolean isStartInOutage() {
+            return this == FIRST_START_IN_OUTAGE || this == FIRST_START_OF_PAIR_IN_OUTAGE || this == RESTART_IN_OUTAGE;
+        }
     }
 
     record Combination(ProgramHabits habits, Fault fault) {
@@ -56,7 +66,7 @@ final class StandbyScenario {
                 for (Fault fault : Fault.values()) {
                     // In these cases, no instance is left, or the hang cannot be noticed. A single instance fails too.
                     boolean isHopeless = (fault == Fault.HANG && !habits.answersPings())
-                            || (fault == Fault.CRASH_WITH_HUNG_STANDBY
+                            || ((fault == Fault.CRASH_WITH_HUNG_STANDBY || fault == Fault.RESTART_IN_OUTAGE)
                                     && habits.returnDelay() == null
                                     && habits.waiting() != Waiting.CANNOT_WAIT);
                     // A program's speed does not affect its wait.
@@ -112,6 +122,10 @@ final class StandbyScenario {
     private void run(Fault fault) {
         Patches.enableDefects();
         ModelProgram active = workload.startInstance("first");
+        if (fault.isStartInOutage()) {
+            startInOutage(fault, active);
+            return;
+        }
         awaitCurrentReply();
         // The same crash without a standby shows what a pair must not exceed.
         Duration single = LONG_TIME;
@@ -147,6 +161,29 @@ final class StandbyScenario {
         }
     }
 
+    private void startInOutage(Fault fault, ModelProgram first) {
+        List<ModelProgram> programs = fault == Fault.FIRST_START_OF_PAIR_IN_OUTAGE
+                ? List.of(first, workload.startInstance("second"))
+                : List.of(first);
+        if (fault == Fault.RESTART_IN_OUTAGE) {
+            awaitCurrentReply();
+            first.crash();
+            world.timers().advance(Duration.ofMillis(500));
+        }
+        programs.forEach(each -> each.cutOffFrom(cluster.nodes()));
+        world.timers().advance(world.between(26_000, 40_000));
+        Duration newStream =
+                habits.waiting() == Waiting.GOES_DEAF ? SimulatedConnector.TIMEOUTS.start() : Duration.ZERO;
+        outageAfter(
+                () -> programs.forEach(each -> each.cutOffFrom(List.of())),
+                bound().plusSeconds(10).plus(newStream).plus(stanzaTime()));
+        world.timers().advance(Duration.ofSeconds(45));
+        expectNoInterruption(() -> world.timers().advance(Duration.ofSeconds(45)));
+        if (programs.size() == 1 && habits.waiting() == Waiting.FOREVER && first.brokenStreams() > 0) {
+            world.fail("HarmlessStandbyRule: the stream of a program that has waited patiently was ended");
+        }
+    }
+
     private void inject(Fault fault, ModelProgram active, ModelProgram standby, Duration single) {
         switch (fault) {
             case CRASH -> outageAfter(active::crash, single.compareTo(bound()) < 0 ? single : bound());
@@ -159,11 +196,18 @@ final class StandbyScenario {
                 outageAfter(
                         active::hang, bound().plusSeconds(17).plus(stanzaTime().multipliedBy(2)));
             case SWITCH -> {
+                boolean isControlled = habits.waiting() == Waiting.CANNOT_WAIT;
+                Duration stopTime = isControlled ? world.between(0, 14_000) : Duration.ZERO;
+                String former = holder();
+                active.stopsWithin(stopTime);
                 requestSwitch(LONG_TIME);
-                await(
-                        "the standby replies",
-                        bound().plus(stanzaTime()),
-                        () -> lastReplier().equals(standby.name()));
+                await("the standby replies", bound().plus(stanzaTime()).plus(stopTime), () -> {
+                    boolean overlaps = isControlled && active.isEnabled() && !holder().equals(former);
+                    if (overlaps) {
+                        world.fail("SingleProgramRule: the lease has ended while its controlled program still runs");
+                    }
+                    return overlaps || lastReplier().equals(standby.name());
+                });
             }
             case SWITCH_TO_HUNG_STANDBY -> refuseSwitch(standby::hang);
             case SWITCH_TO_EXITED_STANDBY -> refuseSwitch(standby::breakDown);
@@ -176,6 +220,8 @@ final class StandbyScenario {
                 }
                 outageAfter(active::losePower, bound().plusSeconds(10));
             }
+            case FIRST_START_IN_OUTAGE, FIRST_START_OF_PAIR_IN_OUTAGE, RESTART_IN_OUTAGE ->
+                throw new IllegalArgumentException(fault + " needs no running pair");
             case BACKLOG ->
                 expectNoInterruption(() -> {
                     for (int i = 0; i < 30; i++) {

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.deploy.simulation.StandbyScenario.Combination;
 import org.trestle.deploy.simulation.loader.Defect;
+import org.trestle.deploy.simulation.workload.ProgramHabits;
 
 /** Runs the combinations of the {@link StandbyScenario}, and checks that it can fail. */
 class StandbySimulationTest {
@@ -38,6 +39,21 @@ class StandbySimulationTest {
     @Tag("extended")
     void everyProgramServesAgainInTimeAfterEveryFault() {
         assertPass(IntStream.range(0, ALL.size()));
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("selection")
+    void aDeafProgramRecoversFromAnOutageAndAControlledOneStopsBeforeItsSuccessorServes() {
+        assertPass(IntStream.range(0, ALL.size()).filter(index -> {
+            ProgramHabits habits = ALL.get(index).habits();
+            StandbyScenario.Fault fault = ALL.get(index).fault();
+            return habits.start().plus(habits.perStanza()).toSeconds() == 0
+                    && (habits.waiting() == ProgramHabits.Waiting.GOES_DEAF
+                            ? fault.isStartInOutage()
+                            : habits.waiting() == ProgramHabits.Waiting.CANNOT_WAIT
+                                    && fault == StandbyScenario.Fault.SWITCH);
+        }));
     }
 
     private static void assertPass(IntStream indexes) {

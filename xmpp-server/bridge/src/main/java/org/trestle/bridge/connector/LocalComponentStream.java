@@ -30,6 +30,9 @@ import org.trestle.protocol.xml.Token;
  * stream answers the handshake and pings the program, but keeps its stanzas. The link asks for the lease only when the program has
  * reacted, so a program that has hung, has abandoned its handshake or is still starting displaces nobody.
  *
+ * <p>A program may also abandon its handshake while no node answers. It is therefore checked in the same way if it then gets the lease
+ * without an invitation.
+ *
  * <p>A program that keeps timing out on its handshake is answered without an invitation, and stays a standby while it sends only presence.
  */
 final class LocalComponentStream extends LocalStream {
@@ -40,6 +43,12 @@ final class LocalComponentStream extends LocalStream {
     private static final Duration READ_TIME = Duration.ofMillis(50);
 
     private static final Duration EXAMINATION_INTERVAL = Duration.ofSeconds(1);
+
+    /** No program abandons a handshake that is answered within this time. */
+    private static final Duration PROMPT_ANSWER_TIME = Duration.ofSeconds(1);
+
+    /** A longer wait for the cluster's first answer is an outage, and not just the slow start of a connector. */
+    private static final Duration OUTAGE_TIME = Duration.ofSeconds(4);
 
     /** An invitation ends when no node has repeated it for this long. The nodes apply the log at different times. */
     static final Duration INVITATION_TIME = Duration.ofSeconds(2);
@@ -58,7 +67,7 @@ final class LocalComponentStream extends LocalStream {
         ANSWERED
     }
 
-    /** One invitation of the cluster. */
+    /** One invitation of the cluster, or a lease that the program has yet to react to. */
     private static final class Invitation {
         final long sinceNanos;
         long repeatedNanos;
@@ -88,7 +97,15 @@ final class LocalComponentStream extends LocalStream {
 
     private boolean hasLease;
     private boolean isInPool;
+    private boolean isAnswerLate;
     private long headerNanos;
+    private long handshakeNanos;
+
+    /** When a node has first answered the link, or null. */
+    private @Nullable Long contactNanos;
+
+    /** Whether reading is no proof that the program works, because it has waited through an outage and nobody knows its habits. */
+    private boolean mustReact;
 
     /** Whether the link has a message or a request that the program has sent without the lease. These must not arrive much later. */
     private boolean hasUrgentStanza;
@@ -169,6 +186,7 @@ final class LocalComponentStream extends LocalStream {
         } else {
             phase = Phase.AUTHENTICATED;
             isFresh = true;
+            handshakeNanos = components.nanos();
             raiseLimits();
             if (link == null) {
                 startLink(component, secret);
@@ -199,12 +217,37 @@ final class LocalComponentStream extends LocalStream {
     }
 
     private void answerHandshake() {
+        isAnswerLate = hasElapsed(PROMPT_ANSWER_TIME, handshakeNanos);
         phase = Phase.ANSWERED;
         write("<handshake/>");
         startMonitor(Objects.requireNonNull(domain), policy());
         if (isInPool) {
             checkProgramAtOnce();
         }
+        if (mustReact) {
+            requireReaction();
+        }
+    }
+
+    private void onContact() {
+        if (contactNanos == null) {
+            contactNanos = components.nanos();
+            mustReact = phase == Phase.AUTHENTICATED
+                    && hasElapsed(OUTAGE_TIME, handshakeNanos)
+                    && !policy().hasIgnoredPings();
+        } else if (phase != Phase.ANSWERED && hasElapsed(policy().startTimeout().multipliedBy(3), contactNanos)) {
+            mustReact = false; // The active instance has had time to start twice, and to show its habit.
+        }
+    }
+
+    private boolean expectsReaction() {
+        return mustReact || policy().expectsPingAnswers();
+    }
+
+    @Override
+    @Nullable
+    ProgramLauncher launcher() {
+        return hasLease ? components.launcherOf(Objects.requireNonNull(domain)) : null;
     }
 
     @Override
@@ -217,8 +260,26 @@ final class LocalComponentStream extends LocalStream {
 
     @Override
     public void connected() {
+        if (hasLease) {
+            return;
+        }
         hasLease = true;
+        onContact();
         continueNegotiation();
+        if (isAnswerLate && expectsReaction()) {
+            invitation = invitation == null ? new Invitation(components.nanos()) : invitation;
+            awaitReaction(invitation);
+        }
+    }
+
+    /** Continues the check after the nodes have stopped repeating their invitation. The monitor sends the pings. */
+    private void awaitReaction(Invitation current) {
+        if (!hasEnded() && !current.hasReacted) {
+            components.timers().after(EXAMINATION_INTERVAL, () -> awaitReaction(current));
+            if (hasElapsed(startTimeout(), current.sinceNanos)) {
+                examineSocket(current);
+            }
+        }
     }
 
     @Override
@@ -236,6 +297,7 @@ final class LocalComponentStream extends LocalStream {
     @Override
     public void standby(StandbyAnswer answer) {
         policy().expect(answer.pings());
+        onContact();
         if (answer.isInvited()) {
             invitation = invitation == null ? new Invitation(components.nanos()) : invitation;
             invitation.repeatedNanos = components.nanos();
@@ -280,7 +342,7 @@ final class LocalComponentStream extends LocalStream {
             current.pingNanos = components.nanos();
             pingProgram();
         } else if (hasElapsed(READ_TIME, current.pingNanos)
-                && (!policy().expectsPingAnswers() || hasElapsed(startTimeout(), current.sinceNanos))) {
+                && (!expectsReaction() || hasElapsed(startTimeout(), current.sinceNanos))) {
             examineSocket(current);
         }
     }
@@ -313,8 +375,14 @@ final class LocalComponentStream extends LocalStream {
      * needs a new stream. A program that does not read is left alone, because it would not notice the end of its stream.
      */
     private void onPingsRead() {
-        if (!policy().expectsPingAnswers()) {
+        if (!expectsReaction()) {
             onReaction();
+        } else if (hasLease) {
+            end(
+                    "connection-timeout",
+                    "the program has had to wait for the cluster, and has not reacted within "
+                            + startTimeout().toSeconds()
+                            + " s since; connect again, or raise trestle.connector.program.start-timeout");
         } else if (!hasEnded()) {
             Duration timeout = startTimeout();
             if (timeout.equals(policy().startTimeout())) {
@@ -327,10 +395,10 @@ final class LocalComponentStream extends LocalStream {
 
     @Override
     boolean onStanza(Stanza stanza, boolean isPingAnswer) {
+        onReaction();
         if (hasLease || phase != Phase.ANSWERED) {
             return true;
         }
-        onReaction();
         if (stanza instanceof Iq iq
                 && iq.type() == Iq.Type.GET
                 && (iq.to() == null

@@ -80,6 +80,11 @@ final class LocalComponents {
         }
     }
 
+    @Nullable
+    ProgramLauncher launcherOf(DomainJid component) {
+        return launchers.get(component);
+    }
+
     ProgramPolicy policyOf(DomainJid component) {
         return policies.computeIfAbsent(
                 component, first -> new ProgramPolicy(() -> config().program().timeouts()));
@@ -119,10 +124,17 @@ final class LocalComponents {
                 .toList();
     }
 
-    /** Demotes the programs that this connector has promoted. */
+    /** Demotes the programs that this connector has promoted. Their streams must have been ended. */
     CompletableFuture<?> stopLaunchers() {
-        return CompletableFuture.allOf(launchers.values().stream()
-                .map(each -> each.closeAndDemote().toCompletableFuture())
+        return CompletableFuture.allOf(launchers.entrySet().stream()
+                .map(each -> each.getValue()
+                        .closeAndDemote(inputEndOf(each.getKey()))
+                        .toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletionStage<?> inputEndOf(DomainJid component) {
+        LocalComponentStream stream = streams.get(component);
+        return stream == null ? CompletableFuture.completedFuture(null) : stream.inputEnded();
     }
 }

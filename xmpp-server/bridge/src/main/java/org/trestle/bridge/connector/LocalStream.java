@@ -70,6 +70,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     private final String contentNamespace;
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
+    private final CompletableFuture<Void> inputEnded = new CompletableFuture<>();
     private Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private @Nullable Channel channel;
     private @Nullable FailoverLink link;
@@ -82,6 +83,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private boolean ended;
     private boolean readsLastStanzas;
     private boolean isYielding;
+    private boolean isRetiring;
     private boolean withholdsStanzas;
 
     LocalStream(String contentNamespace) {
@@ -109,6 +111,17 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Called when the program has ended its stream or closed its connection. */
     void onProgramLeft() {}
+
+    /** Returns the launcher that must stop the program before another instance may follow this stream, or null. */
+    @Nullable
+    ProgramLauncher launcher() {
+        return null;
+    }
+
+    /** Returns a stage that completes when no further stanza of the program will be forwarded. */
+    final CompletionStage<Void> inputEnded() {
+        return inputEnded;
+    }
 
     final boolean hasEnded() {
         return ended;
@@ -197,6 +210,10 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         Objects.requireNonNull(monitor).checkAtOnce();
     }
 
+    final void requireReaction() {
+        Objects.requireNonNull(monitor).requireReaction();
+    }
+
     final void pingProgram() {
         Objects.requireNonNull(monitor).ping();
     }
@@ -211,9 +228,13 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     public final void yieldRequested() {
         if (!isYielding) {
             isYielding = true;
+            isRetiring = true;
             withholdStanzas(true);
             if (monitor != null) {
                 monitor.ping();
+                if (launcher() != null) {
+                    monitor.reportStopping();
+                }
             }
             channel().eventLoop().schedule(this::endForSuccessor, YIELD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
@@ -420,12 +441,13 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         if (ended) {
             return;
         }
+        isRetiring = true;
         if (link != null
                 && !link.status().isStandby()
                 && monitor != null
                 && monitor.state() != ProgramState.UNRESPONSIVE) {
             readsLastStanzas = true;
-            link.holdOpen(true);
+
             channel()
                     .eventLoop()
                     .schedule(() -> end(condition, text), LAST_STANZAS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -437,8 +459,23 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         if (readsLastStanzas) {
             readsLastStanzas = false;
             closeAfterFlush();
-            Objects.requireNonNull(link).holdOpen(false);
+            onInputEnded();
         }
+    }
+
+    /**
+     * Lets the link release its lease. A controlled program is stopped first, because it may hold what its successor needs for the
+     * handover. It is stopped no earlier, because the departures that it sends when it exits must not reach the users.
+     */
+    private void onInputEnded() {
+        FailoverLink finishing = link;
+        ProgramLauncher launcher = isRetiring ? launcher() : null;
+        if (finishing != null && launcher != null) {
+            launcher.demoteForSuccessor(() -> finishing.holdOpen(false));
+        } else if (finishing != null) {
+            finishing.holdOpen(false);
+        }
+        inputEnded.complete(null);
     }
 
     /** @param failure null if the program has ended its stream */
@@ -486,10 +523,14 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         }
         if (link != null) {
             link.endReason(reason);
+            link.holdOpen(true);
         }
         CompletionStage<Void> linkClosed =
                 link == null ? CompletableFuture.completedFuture(null) : link.finish(forGood);
         linkClosed.thenRun(() -> channel().closeFuture().addListener(closed -> finished.complete(null)));
+        if (!readsLastStanzas) {
+            onInputEnded();
+        }
     }
 
     @Override

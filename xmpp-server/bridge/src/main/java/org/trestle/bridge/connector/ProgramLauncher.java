@@ -11,6 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.bridge.link.ComponentLink;
 import org.trestle.bridge.link.FailoverLink;
 import org.trestle.bridge.link.StreamFailure;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
@@ -131,6 +132,23 @@ final class ProgramLauncher implements FailoverLink.Listener {
         }
     }
 
+    /** Demotes the program at once. The action runs when the command has ended, or has taken too long. */
+    void demoteForSuccessor(Runnable release) {
+        invitedNanos = null;
+        demote();
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        stopped.thenRun(() -> components.timers().after(Duration.ZERO, release));
+        lastCommand.thenRun(() -> stopped.complete(null));
+        components.timers().after(ConnectorProtocol.STOP_TIMEOUT, () -> {
+            if (stopped.complete(null)) {
+                log.warn(
+                        "the demote command of {} has not ended within {} s, so the next instance takes over while this program may still run; let the command kill it sooner",
+                        domain,
+                        ConnectorProtocol.STOP_TIMEOUT.toSeconds());
+            }
+        });
+    }
+
     /** Runs the commands in order, so that a slow demotion cannot stop the program of the next promotion. */
     private void run(List<String> command) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -182,10 +200,12 @@ final class ProgramLauncher implements FailoverLink.Listener {
         closeLink();
     }
 
-    /** Returns a stage that completes when the program has been demoted. */
-    CompletionStage<?> closeAndDemote() {
+    /** Demotes the program after the end of its input, and returns a stage that completes with the command. */
+    CompletionStage<?> closeAndDemote(CompletionStage<?> inputEnded) {
         close();
-        demote();
-        return lastCommand;
+        return inputEnded.thenCompose(ended -> {
+            demote();
+            return lastCommand;
+        });
     }
 }

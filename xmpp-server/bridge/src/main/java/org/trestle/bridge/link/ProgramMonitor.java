@@ -27,6 +27,8 @@ import org.trestle.protocol.xml.Element;
 public final class ProgramMonitor {
     private static final Logger log = LoggerFactory.getLogger(ProgramMonitor.class);
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+    private static final Element DISCOVERY =
+            Element.of("query", "http://jabber.org/protocol/disco#info").build();
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final int PING_SECONDS = 2;
 
@@ -80,6 +82,7 @@ public final class ProgramMonitor {
     private Report reported = new Report(ProgramState.UNKNOWN, null);
     private PingHabit habit = PingHabit.IGNORES;
     private boolean hasReacted;
+    private boolean mustReact;
     private boolean reportsFirstAnswer;
     private long pings;
     private long lastAnswerNanos;
@@ -117,6 +120,24 @@ public final class ProgramMonitor {
         reportsFirstAnswer = true;
         ping();
         secondsUntilPing = 0; // A program that is still starting may drop this ping.
+    }
+
+    /**
+     * Counts the program as working only when it has sent a stanza, even if it may ignore pings. Many such programs answer service
+     * discovery (XEP-0030).
+     */
+    public void requireReaction() {
+        mustReact = true;
+        program.ping(Iq.of(Iq.Type.GET, link.server, address, discoveryId(), DISCOVERY));
+    }
+
+    private String discoveryId() {
+        return idPrefix + "discovery";
+    }
+
+    /** Asks the cluster to let the successor wait, because the program is being stopped. Nodes of release 1.4 ignore that. */
+    public void reportStopping() {
+        link.ask(null, Iq.Type.SET, reported.state.report(link.uniqueName, reported.pings, true));
     }
 
     public ProgramState state() {
@@ -167,7 +188,7 @@ public final class ProgramMonitor {
         if (number != null) {
             onAnswer(number);
         }
-        return number != null;
+        return number != null || iq.id().equals(discoveryId());
     }
 
     private void onAnswer(long number) {
@@ -240,7 +261,7 @@ public final class ProgramMonitor {
             return new Report(hangs() ? ProgramState.UNRESPONSIVE : ProgramState.WORKING, habit);
         }
         boolean hasHadTimeToStart = activeSeconds >= policy.startTimeout().toSeconds();
-        if (policy.expectsPingAnswers() && !hasReacted) {
+        if ((mustReact || policy.expectsPingAnswers()) && !hasReacted) {
             return new Report(hasHadTimeToStart ? ProgramState.UNRESPONSIVE : ProgramState.STARTING, null);
         }
         // A program that starts late answers its first ping only after the stanzas that precede it.
@@ -248,7 +269,7 @@ public final class ProgramMonitor {
                 && (!policy.expectsPingAnswers()
                         || secondsSinceFirstReaction >= policy.responseTimeout().toSeconds());
         if (ignoresPings) {
-            policy.expect(PingHabit.IGNORES);
+            policy.onIgnoredPings();
             messages.confirm(Long.MAX_VALUE);
         }
         return new Report(ProgramState.WORKING, ignoresPings ? PingHabit.IGNORES : null);
@@ -283,7 +304,7 @@ public final class ProgramMonitor {
         }
         reported = current;
         secondsUntilReport = REPORT_RETRY_SECONDS;
-        link.ask(null, Iq.Type.SET, current.state.report(link.uniqueName, current.pings))
+        link.ask(null, Iq.Type.SET, current.state.report(link.uniqueName, current.pings, false))
                 .thenAccept(answer -> {
                     if (!answer.isError() && Objects.equals(reported, current)) {
                         secondsUntilReport = REPORT_REPEAT_SECONDS;

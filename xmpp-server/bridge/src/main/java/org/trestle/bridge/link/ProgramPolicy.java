@@ -26,6 +26,7 @@ public final class ProgramPolicy {
     private Duration lastAbandonedWait = Duration.ZERO;
     private boolean hasHandshakeTimeout;
     private boolean talksAsStandby;
+    private boolean hasIgnoredPings;
     private int failedStarts;
     private int failedTerms;
 
@@ -48,6 +49,16 @@ public final class ProgramPolicy {
 
     public void expect(PingHabit habit) {
         pings = habit;
+    }
+
+    /** Returns whether this connector has seen the program ignore pings. The cluster also states that habit while it knows none. */
+    public boolean hasIgnoredPings() {
+        return hasIgnoredPings && !expectsPingAnswers();
+    }
+
+    void onIgnoredPings() {
+        pings = PingHabit.IGNORES;
+        hasIgnoredPings = true;
     }
 
     /**

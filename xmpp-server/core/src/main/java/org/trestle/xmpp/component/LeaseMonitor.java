@@ -229,7 +229,8 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
                 checkHolder(address, holder, counted);
             }
             counted.yieldingSeconds = lease.isYielding() ? counted.yieldingSeconds + 1 : 0;
-            if (holder != null && counted.yieldingSeconds >= YIELD_SECONDS) {
+            long stopSeconds = lease.pairing().isStopping() ? ConnectorProtocol.STOP_TIMEOUT.toSeconds() : 0;
+            if (holder != null && counted.yieldingSeconds >= YIELD_SECONDS + stopSeconds) {
                 submit(counted, () -> endYield(address, holder));
             }
             if (holder != null

@@ -325,6 +325,12 @@ public final class ConnectorLeases {
      * @param pings null if the connector does not know that
      */
     public CompletionStage<Lease> report(String jid, String link, ProgramState program, @Nullable PingHabit pings) {
+        return report(jid, link, program, pings, false);
+    }
+
+    /** @param isStopping whether the connector stops its program before it releases the lease */
+    public CompletionStage<Lease> report(
+            String jid, String link, ProgramState program, @Nullable PingHabit pings, boolean isStopping) {
         String address = poolOf(jid).entrySet().stream()
                 .filter(each -> each.getValue().holder() != null
                         && each.getValue().holder().link().equals(link))
@@ -336,10 +342,12 @@ public final class ConnectorLeases {
             if (holder == null || !holder.link().equals(link)) {
                 return lease;
             }
-            Lease reported = lease.withHolder(holder.withProgram(program));
-            return pings == null
-                    ? reported
-                    : reported.withPairing(lease.pairing().withPings(pings));
+            Pairing pairing = pings == null ? lease.pairing() : lease.pairing().withPings(pings);
+            return lease.withHolder(holder.withProgram(program))
+                    .withPairing(
+                            isStopping && cluster.level() >= Cluster.LEVEL_CUSTODY
+                                    ? pairing.withStopping(true)
+                                    : pairing);
         });
     }
 

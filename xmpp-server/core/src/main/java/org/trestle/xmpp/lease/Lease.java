@@ -199,7 +199,7 @@ public record Lease(
                 Stream.concat(Stream.of(ending), history.stream())
                         .limit(MAX_HISTORY)
                         .toList(),
-                pairing.withSwitch(null));
+                pairing.withSwitch(null).withStopping(false));
     }
 
     byte[] encode() {

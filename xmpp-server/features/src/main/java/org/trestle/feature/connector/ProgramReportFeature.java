@@ -51,7 +51,8 @@ public final class ProgramReportFeature implements Feature {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a report needs a link and a known state"));
         } else {
             String pings = request.element().attribute(ConnectorProtocol.PINGS_ATTRIBUTE);
-            leases.report(String.valueOf(request.iq().from()), link, state, PingHabit.of(pings))
+            boolean isStopping = request.element().attribute(ConnectorProtocol.STOPPING_ATTRIBUTE) != null;
+            leases.report(String.valueOf(request.iq().from()), link, state, PingHabit.of(pings), isStopping)
                     .whenComplete((lease, failure) -> {
                         if (failure == null) {
                             request.answer();

@@ -1,5 +1,6 @@
 package org.trestle.protocol.connector;
 
+import java.time.Duration;
 import org.trestle.base.crypto.Digests;
 import org.trestle.protocol.xml.Element;
 
@@ -39,6 +40,12 @@ public final class ConnectorProtocol {
 
     /** The attribute of a {@link StandbyAnswer} and of a {@link ProgramState}'s report with the program's {@link PingHabit}. */
     public static final String PINGS_ATTRIBUTE = "pings";
+
+    /** The attribute of a {@link ProgramState}'s report which says that a yielding connector stops its program before it releases the lease. */
+    public static final String STOPPING_ATTRIBUTE = "stopping";
+
+    /** How long a connector keeps the lease while it stops its program. */
+    public static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
     /** Tells a node that the component has gone, so that its lease ends when this connection closes. */
     public static final Element RELEASE = Element.of("release", NAMESPACE).build();

@@ -20,11 +20,13 @@ public enum ProgramState {
      * Returns the content of the report for this link.
      *
      * @param pings null while that is not known
+     * @param isStopping see {@link ConnectorProtocol#STOPPING_ATTRIBUTE}
      */
-    public Element report(String link, @Nullable PingHabit pings) {
+    public Element report(String link, @Nullable PingHabit pings, boolean isStopping) {
         Element.Builder report = Element.of(ELEMENT, ConnectorProtocol.NAMESPACE)
                 .attribute(ConnectorProtocol.LINK_ATTRIBUTE, link)
-                .attribute("state", label());
+                .attribute("state", label())
+                .attribute(ConnectorProtocol.STOPPING_ATTRIBUTE, isStopping ? "1" : null);
         if (pings != null) {
             report.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, pings.label());
         }

@@ -9,6 +9,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.bridge.connector.SimulatedConnector;
@@ -53,6 +55,7 @@ public final class ModelProgram {
     private @Nullable Connection connection;
     private boolean isEnabled;
     private boolean hangs;
+    private Duration stopTime = Duration.ZERO;
     private int brokenStreams;
 
     ModelProgram(
@@ -140,14 +143,34 @@ public final class ModelProgram {
         return isOnline() && connection.hasStarted && !hangs;
     }
 
-    private void runCommand(String command) {
+    /** Sets how long the connector's command needs to stop the program. */
+    public void stopsWithin(Duration time) {
+        stopTime = time;
+    }
+
+    /** Returns whether the program has been started, and no command has stopped it since. */
+    public boolean isEnabled() {
+        return isEnabled;
+    }
+
+    private CompletionStage<?> runCommand(String command) {
         world.trace(() -> name() + " runs " + command);
-        isEnabled = command.equals("promote");
-        if (isEnabled) {
-            world.timers().after(BOOT_TIME, this::connect);
-        } else {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        Runnable stop = () -> {
+            isEnabled = false;
             crash();
+            ended.complete(null);
+        };
+        if (command.equals("promote")) {
+            isEnabled = true;
+            world.timers().after(BOOT_TIME, this::connect);
+            ended.complete(null);
+        } else if (stopTime.isZero()) {
+            stop.run();
+        } else {
+            world.timers().after(stopTime, stop);
         }
+        return ended;
     }
 
     private void connect() {
