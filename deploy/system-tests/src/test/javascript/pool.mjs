@@ -46,6 +46,13 @@ async function drainInstances() {
   await button(`Drain: media2 (${BRIDGE})`).click();
   await picture("pool-drain");
   await force();
+  await page.getByText("every connected instance is drained").waitFor();
+  await picture("pool-outage");
+  await page.goto(`${address}#/`);
+  await page.getByRole("heading", { level: 1, name: "Call bridges" }).waitFor({ state: "detached" });
+  await row(BRIDGE).getByText("no new calls", { exact: true }).waitFor({ timeout: 90_000 });
+  await picture("pool-outage-dashboard");
+  await page.goto(`${address}#/bridges`);
   await button(`End drain: media2 (${BRIDGE})`).click();
   await shows("media2", "active");
 }

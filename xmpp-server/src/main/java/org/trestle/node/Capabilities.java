@@ -248,7 +248,9 @@ public final class Capabilities {
                     (node, core) -> CallHistoryCapability.install(
                             node, () -> node.cluster().status().role() == NodeRole.LEADER)),
             capability(
-                    ConnectorCapability.DECLARATION, (node, core) -> ConnectorCapability.install(node, core.nodeList)),
+                    ConnectorCapability.DECLARATION,
+                    (node, core) ->
+                            ConnectorCapability.install(node, core.nodeList, core.services.service::connectorNotes)),
 
             // Keys, certificates and the network.
             commands(ApiV1Commands::definitions, (node, core) -> new ApiV1Commands(node.cluster())),

@@ -197,6 +197,8 @@ final class DialoguesTest {
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
             case "the calls of media2 have ended" -> new FakePool(node.cluster()).endCallsOf("media2");
             case "media1 reads slowly" -> new FakePool(node.cluster()).slowDown("media1");
+            case "further connectors of cb1 wait or are refused" ->
+                new FakePool(node.cluster()).addInactiveConnectors();
             case "media2 has stopped" -> new FakePool(node.cluster()).disconnect("media2");
             case "cb2 connected to this node" -> node.connected("cb2.example.com");
             case "cb2 hosts spaces, and has a heartbeat" -> FakeCalls.addSecondHost(node);

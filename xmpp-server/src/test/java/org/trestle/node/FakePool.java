@@ -16,9 +16,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
@@ -61,6 +63,28 @@ final class FakePool {
         byte[] reply = RecipientBacklog.encode(List.of(new RecipientBacklog(
                 RecipientBacklog.Kind.COMPONENT, DOMAIN, backlog, backlog, Map.of(instance, backlog), true)));
         cluster.rpc().register(RecipientBacklog.SUBJECT, request -> CompletableFuture.completedFuture(reply));
+    }
+
+    /** Adds a clone of media1, an instance whose program is starting, and refusals, of which that of media1 is outdated. */
+    void addInactiveConnectors() {
+        for (String instance : List.of("media1", "media4")) {
+            await(leases.claim(
+                    new ConnectorLeases.Claim(
+                            LeaseAddress.inPool(DOMAIN, instance),
+                            ConnectorSessions.sessionOf(DOMAIN, connectionOf("other")),
+                            new LeaseRequest(instance, "other", false, false, Readiness.WAITING),
+                            new InetSocketAddress("192.0.2.4", 1)),
+                    () -> false));
+        }
+        byte[] reply = ConnectorNote.encode(List.of(
+                refusal(DOMAIN, "media1", "192.0.2.1", "the secret is wrong"),
+                refusal(DOMAIN, "media5", "192.0.2.5", "the secret is wrong"),
+                refusal("cb9.example.com", "media6", "192.0.2.6", "no call bridge is named\ncb9")));
+        cluster.rpc().register(ConnectorNote.SUBJECT, request -> CompletableFuture.completedFuture(reply));
+    }
+
+    private ConnectorNote refusal(String address, String instance, String host, String reason) {
+        return new ConnectorNote(ConnectorNote.Kind.UNAUTHENTICATED, address, instance, host, timers.now(), reason);
     }
 
     private static String connectionOf(String instance) {

@@ -21,9 +21,11 @@ export function bridges(data) {
   }
   const rows = placements.map(({jid, nodes, pool}) => {
     const active = pool ? nodes.length : 1;
+    const hasOutage = data.alarms.some(({type, about}) => type === 'xmppPoolUnavailable' && about === jid);
     const lastRefusal = nodes.length ? undefined : refusal(data, jid);
     return [el('bdi', {class: 'mono'}, jid), nodes.slice(0, active).join(', ') || '–',
-      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.disconnected')) : nodes.length ? statusBadge('well', t('bridge.connected'))
+      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.disconnected'))
+        : hasOutage && !lastRefusal ? statusBadge('stop', t('bridge.no-new-calls')) : nodes.length ? statusBadge('well', t('bridge.connected'))
         : lastRefusal ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(lastRefusal.detail)) : statusBadge('rest', t('bridge.not-connected')),
       nodes.slice(active).join(', ') || '–'];
   });

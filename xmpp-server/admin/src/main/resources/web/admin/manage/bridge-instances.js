@@ -1,6 +1,6 @@
 // The instances of call bridges, gateways and service accounts, with their calls, backlog, response time and failovers.
 import {el} from '../../shared/dom.js';
-import {emptyState, statusBadge} from '../../shared/components.js';
+import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
@@ -17,20 +17,22 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {number} [calls] only in a pool
  * @property {number} [participants]
  * @property {boolean} [draining]
+ * @property {string} [reason] why it waits or is refused
  */
 /** @typedef {{at: string, cause: string, from: string, to?: string}} Failover */
-/** @typedef {{address: string, instances: Instance[], draining?: boolean, backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
+/** @typedef {{address: string, pool?: boolean, outage?: string, instances: Instance[], draining?: boolean, backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
 /** @typedef {BridgeStatus & {drainsAsAWhole: boolean}} Row */
 
 const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', draining: 'care', drained: 'rest', disconnected: 'rest',
-  unresponsive: 'stop', unreachable: 'stop'});
+  unresponsive: 'stop', unreachable: 'stop', waiting: 'care', refused: 'stop'});
 
 /** @param {AbortSignal} signal */
 export function instanceList(signal) {
   const list = pagedList({
     signal, pollMillis: 5000, load,
     table: {label: t('instances'), actions, columns: [
-      {name: t('address'), cell: ({address, draining}) => el('div', {}, identifier(address), draining && el('div', {}, badge('draining')))},
+      {name: t('address'), cell: ({address, draining, pool, outage}) => el('div', {}, identifier(address), pool && el('div', {class: 'detail'}, t('pool')),
+        draining && el('div', {}, badge('draining')), outage && el('div', {}, statusBadge('stop', t('bridge.no-new-calls'))))},
       {name: t('instances'), cell: ({address, instances}) => (instances.length
         ? el('div', {}, ...instances.map((each) => describe(address, each))) : statusBadge('rest', t('bridge.not-connected')))},
       {name: t('instances.backlog'), cell: (bridge) => formatNumber(bridge.backlog)},
@@ -54,8 +56,9 @@ export function instanceList(signal) {
    * @param {Instance} each
    * @returns {HTMLElement}
    */
-  function describe(address, {instance, host, role, calls, participants = 0, draining}) {
-    const name = el('div', {}, badge(role), ' ', draining && !role.startsWith('drain') && badge('drained'), ' ', identifier(instance ? `${instance} (${host})` : host));
+  function describe(address, {instance, host, role, calls, participants = 0, draining, reason}) {
+    const name = el('div', {}, badge(role), ' ', draining && !role.startsWith('drain') && badge('drained'), ' ', identifier(instance ? `${instance} (${host})` : host),
+      reason && el('div', {class: 'detail'}, english(reason)));
     return calls === undefined ? name : el('div', {class: 'instance'},
       el('div', {}, name, el('div', {class: 'detail'}, t('instances.load', {calls: formatNumber(calls), participants: formatNumber(participants)}))),
       ...drainActions({name: address, instance}, draining, calls > 0));
@@ -84,7 +87,7 @@ async function load(request) {
   const [result, {callbridges}] = await Promise.all([query('xmpp callbridge status'), query('xmpp callbridge list')]);
   // Gateways and service accounts cannot be drained, and a pool's instances are drained one by one.
   const drainable = /** @type {{callbridge: string, pool?: boolean}[]} */ (callbridges).filter((each) => !each.pool);
-  const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length || each.draining)
+  const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length || each.draining || each.pool)
     .map((each) => ({...each, drainsAsAWhole: drainable.some(({callbridge}) => `${each.address}.`.startsWith(`${callbridge}.`))}));
   return withNotesOf(result, slice(used, request));
 }

@@ -23,6 +23,7 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {boolean} [handover]
  * @property {string[]} [connectedTo] the active node first, except in a pool
  * @property {string} [refusal] why its latest login was refused
+ * @property {string} [outage] why its pool cannot serve a new call
  */
 
 /** @param {Bridge} bridge */
@@ -71,11 +72,17 @@ async function load(request) {
     const refusals = (await query('xmpp refusals')).refusals;
     for (const bridge of page.rows) bridge.refusal = refusals.find((each) => each.cause !== 'out-of-reach' && each.username?.replace(/^"|"$/g, '') === address(bridge))?.detail;
   }
+  if (page.rows.some((bridge) => bridge.pool)) {
+    /** @type {import('./bridge-instances.js').BridgeStatus[]} */
+    const statuses = (await query('xmpp callbridge status')).bridges;
+    for (const bridge of page.rows) bridge.outage = statuses.find((each) => each.address === address(bridge))?.outage;
+  }
   return withNotesOf(result, page);
 }
 
 /** @param {Bridge} bridge */
-function state({connectedTo, refusal}) {
+function state({connectedTo, refusal, outage}) {
+  if (outage && (connectedTo || !refusal)) return el('div', {}, statusBadge('stop', t('bridge.no-new-calls')), el('div', {class: 'detail'}, english(outage)));
   if (connectedTo) return statusBadge('well', t('bridge.connected'));
   return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.not-connected'));
 }

@@ -17,6 +17,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.sm.ResumableStream;
@@ -51,7 +52,7 @@ record BridgeMeasurementHandler(
 
     private CompletionStage<BridgeMeasurement> ping(Endpoint receiver) {
         long start = timers.nanos();
-        String host = receiver.stream().peer().getHostString();
+        String host = Lease.Instance.hostOf(receiver.stream().peer());
         if (receiver instanceof ClientSession session) {
             // Otherwise the backlog would include stanzas whose acknowledgement has not been requested yet.
             session.onLoop(session.management()::requestAckOnce);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -33,6 +34,7 @@ import org.trestle.store.Store;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.LeaseMonitor;
 import org.trestle.xmpp.custody.Custody;
 import org.trestle.xmpp.custody.WaitingStanzas;
@@ -329,6 +331,11 @@ final class RoutingAndSessionWiring {
                                 requests,
                                 components::lastDisconnect,
                                 timers)::answer);
+        cluster.rpc()
+                .register(
+                        ConnectorNote.SUBJECT,
+                        request -> CompletableFuture.completedFuture(
+                                ConnectorNote.encode(components.notes().all())));
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);

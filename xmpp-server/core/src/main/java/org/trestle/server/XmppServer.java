@@ -33,6 +33,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.FederationService;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -311,6 +312,11 @@ public final class XmppServer {
     /** Returns the sessions and component connections of this node, in no particular order. Thread-safe. */
     public Stream<ConnectedPeerInfo> online() {
         return core.online();
+    }
+
+    /** Thread-safe. */
+    public List<ConnectorNote> connectorNotes() {
+        return core.components().notes().all();
     }
 
     /** Returns what waits on this node for its recipients. Only some of these backlogs are lasting. Thread-safe. */

@@ -60,6 +60,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A configured call bridge tries to connect and is refused. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
 
+    /** A pool has been unable to serve a new call for 15 s, because its instances are drained, gone or not working. */
+    public static final String POOL_UNAVAILABLE = "xmppPoolUnavailable";
+
     /** A component that matches no configured call bridge is refused repeatedly. */
     public static final String COMPONENT_REFUSED = "xmppComponentRefused";
 

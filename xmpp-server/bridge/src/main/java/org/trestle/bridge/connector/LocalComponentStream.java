@@ -101,6 +101,9 @@ final class LocalComponentStream extends LocalStream {
     private long headerNanos;
     private long handshakeNanos;
 
+    /** How many streams in a row, up to this one, have each replaced an open one. */
+    private int replacements;
+
     /** When a node has first answered the link, or null. */
     private @Nullable Long contactNanos;
 
@@ -200,6 +203,8 @@ final class LocalComponentStream extends LocalStream {
     }
 
     private void startLink(DomainJid component, String secret) {
+        LocalComponentStream replaced = components.streamOf(component);
+        replacements = replaced == null ? 0 : replaced.replacements + 1;
         components.register(component, this);
         link = components.newLink(component, secret, this);
         start(link);
@@ -280,6 +285,12 @@ final class LocalComponentStream extends LocalStream {
                 examineSocket(current);
             }
         }
+    }
+
+    /** A single replacement may be a restart. A stream that lasts has no rival any more. */
+    @Override
+    public boolean isContested() {
+        return replacements > 1 && !hasElapsed(OUTAGE_TIME, headerNanos);
     }
 
     @Override

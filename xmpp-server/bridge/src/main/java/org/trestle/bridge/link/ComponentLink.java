@@ -368,6 +368,9 @@ public final class ComponentLink extends FailoverLink {
                     + (isTransparent()
                             ? XmlWriter.attribute(ConnectorProtocol.TRANSPARENT_ATTRIBUTE, "1")
                                     + leaseRequest(hasLease).xml()
+                                    + (listener.isContested()
+                                            ? XmlWriter.attribute(ConnectorProtocol.CONTESTED_ATTRIBUTE, "1")
+                                            : "")
                                     + positionAttribute()
                             : "")
                     + ">"

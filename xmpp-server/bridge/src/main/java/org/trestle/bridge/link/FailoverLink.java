@@ -96,6 +96,11 @@ public abstract class FailoverLink {
             return Readiness.UNKNOWN;
         }
 
+        /** See {@link ConnectorProtocol#CONTESTED_ATTRIBUTE}. */
+        default boolean isContested() {
+            return false;
+        }
+
         /** Called a few times per second while a component's link waits for the lease. */
         default void standby(StandbyAnswer answer) {}
 

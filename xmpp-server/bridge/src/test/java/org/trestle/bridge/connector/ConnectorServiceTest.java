@@ -290,6 +290,19 @@ final class ConnectorServiceTest {
     }
 
     @Test
+    void theClusterLearnsOfProgramsThatKeepReplacingEachOther() throws Exception {
+        for (boolean isContested : List.of(false, false, true)) {
+            handshake("127.0.0.1", "cb1");
+            Socket atNode = node.accept();
+            sockets.add(atNode);
+            write(atNode, HEADER + "id='1'>");
+            assertEquals(
+                    isContested,
+                    readUntil(atNode, "<handshake .*</handshake>").group().contains("contested"));
+        }
+    }
+
+    @Test
     void aProgramGetsOnlyConditionsOfRfc3920() throws Exception {
         Bridge bridge = connect("127.0.0.1", "cb1");
         write(bridge.program(), "<message></iq>");

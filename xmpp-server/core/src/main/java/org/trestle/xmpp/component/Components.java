@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,6 +63,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     private static final StreamError NO_ANSWER =
             StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again");
+    /** After any other refusal, the next attempt or another node can succeed without an operator. */
+    private static final Set<StreamError.Condition> LASTING_REFUSALS =
+            Set.of(StreamError.Condition.POLICY_VIOLATION, StreamError.Condition.RESOURCE_CONSTRAINT);
+
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
 
     private final Cluster cluster;
@@ -76,6 +81,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final PoolRouter poolRouter;
     private final MissedStanzaCheck missedStanzas;
     private final FinalInputBarrier finalInput;
+    private final ConnectorNoteStore notes;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
@@ -102,6 +108,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         this.pools = pools;
         this.poolRouter = poolRouter;
         this.finalInput = finalInput;
+        this.notes = new ConnectorNoteStore(context.timers());
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
@@ -122,6 +129,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     ComponentDelivery delivery() {
         return delivery;
+    }
+
+    public ConnectorNoteStore notes() {
+        return notes;
     }
 
     PoolRouter poolRouter() {
@@ -161,6 +172,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         String name = names.name(domain);
         String problem = names.addressProblem(domain);
         if (name == null || problem != null) {
+            noteUnauthenticated(stream, domain, String.valueOf(problem));
             reportRefusal(stream, domain, "unknown-domain", String.valueOf(problem));
             return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
         }
@@ -168,6 +180,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         if (!(authentication instanceof HandshakeResult.Accepted)) {
             ClusterStatus status = cluster.status();
             String explanation = authentication.description();
+            noteUnauthenticated(stream, domain, explanation);
             reportRefusal(
                     stream,
                     domain,
@@ -176,6 +189,41 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                             + status.voters() + ".");
             return refused(StreamError.Condition.NOT_AUTHORIZED, null);
         }
+        if (connector != null && connector.isContested()) {
+            notes.add(
+                    ConnectorNote.Kind.CONTESTED,
+                    stream,
+                    domain,
+                    "several programs with this name keep replacing each other at this connector");
+        }
+        return admitAuthenticated(stream, name, domain, connector).thenApply(verdict -> {
+            // A revocation does not find a connection that still waits for the other nodes.
+            if (verdict instanceof ComponentHandshakeResult.Accepted accepted
+                    && !(names.callBridges().check(name, streamId, digest) instanceof HandshakeResult.Accepted)) {
+                accepted.listener().closed();
+                return new ComponentHandshakeResult.Refused(StreamError.of(StreamError.Condition.NOT_AUTHORIZED));
+            }
+            if (verdict instanceof ComponentHandshakeResult.Refused refused
+                    && LASTING_REFUSALS.contains(refused.error().condition())) {
+                notes.add(
+                        ConnectorNote.Kind.REFUSED,
+                        stream,
+                        domain,
+                        String.valueOf(refused.error().text()));
+            }
+            return verdict;
+        });
+    }
+
+    /** Other peers without a secret appear only among the refused logins. */
+    private void noteUnauthenticated(XmppStream stream, String domain, String reason) {
+        if (stream.isFromConnector()) {
+            notes.add(ConnectorNote.Kind.UNAUTHENTICATED, stream, domain, reason);
+        }
+    }
+
+    private CompletionStage<ComponentHandshakeResult> admitAuthenticated(
+            XmppStream stream, String name, String domain, @Nullable ConnectorHandshake connector) {
         if (pools.isPool(domain) && (connector == null || stream.leaseRequest() == null)) {
             String reason =
                     domain + " is a pool, so each instance must connect through a connector of release 1.2 or later;"
@@ -189,15 +237,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             reportRefusal(stream, domain, "too-many-connections", full);
             return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
         }
-        return admit(stream, name, domain, connector).thenApply(verdict -> {
-            // A revocation does not find a connection that still waits for the other nodes.
-            if (verdict instanceof ComponentHandshakeResult.Accepted accepted
-                    && !(names.callBridges().check(name, streamId, digest) instanceof HandshakeResult.Accepted)) {
-                accepted.listener().closed();
-                return new ComponentHandshakeResult.Refused(StreamError.of(StreamError.Condition.NOT_AUTHORIZED));
-            }
-            return verdict;
-        });
+        return admit(stream, name, domain, connector);
     }
 
     private CompletionStage<ComponentHandshakeResult> admit(
@@ -369,6 +409,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     "component={} peer={} connected",
                     connection.address(),
                     connection.stream().peer());
+            if (!hasLease) {
+                notes.onConnectedWithoutLease(connection);
+            }
             onConnected.accept(connection);
             return connection.accepted(cluster.self(), hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
         }
@@ -386,6 +429,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             release(connection.address().domain(), connection.sessionId());
         }
         endpoints.remove(connection);
+        notes.onClosed(connection);
         count.decrementAndGet();
         // An endpoint closes before its stream does, so the cause may not be known yet.
         connection.runLater(() -> recordDisconnect(connection));

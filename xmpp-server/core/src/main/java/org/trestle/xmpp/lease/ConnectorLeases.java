@@ -1,6 +1,5 @@
 package org.trestle.xmpp.lease;
 
-import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,9 +53,7 @@ public final class ConnectorLeases {
     /** One request of a connector, for the session with this ID. */
     public record Claim(String address, String session, LeaseRequest request, InetSocketAddress peer) {
         private Lease.Instance instance() {
-            return new Lease.Instance(
-                    request.instance(),
-                    peer.getAddress() == null ? peer.getHostString() : NetUtil.toAddressString(peer.getAddress()));
+            return new Lease.Instance(request.instance(), Lease.Instance.hostOf(peer));
         }
     }
 

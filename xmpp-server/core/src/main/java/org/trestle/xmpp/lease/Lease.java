@@ -1,8 +1,10 @@
 package org.trestle.xmpp.lease;
 
+import io.netty.util.NetUtil;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -37,6 +39,10 @@ public record Lease(
 
     /** A connector, and the IP address from which it has connected. */
     public record Instance(String name, String host) {
+        public static String hostOf(InetSocketAddress peer) {
+            return peer.getAddress() == null ? peer.getHostString() : NetUtil.toAddressString(peer.getAddress());
+        }
+
         public void write(DataOutputStream out) throws IOException {
             out.writeUTF(name);
             out.writeUTF(host);
@@ -137,6 +143,15 @@ public record Lease(
         return standbys.stream()
                 .map(Standby::instance)
                 .filter(each -> holder == null || !each.name.equals(holder.instance.name))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the waiting connectors that have the holder's name. The holder's own next or previous stream is among them for a few seconds. */
+    public List<Instance> namesakes() {
+        return standbys.stream()
+                .map(Standby::instance)
+                .filter(each -> holder != null && each.name.equals(holder.instance.name))
                 .distinct()
                 .toList();
     }

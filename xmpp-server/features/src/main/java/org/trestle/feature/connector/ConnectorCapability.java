@@ -1,9 +1,12 @@
 package org.trestle.feature.connector;
 
+import java.util.List;
+import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.runtime.ports.NodeListQuery;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.placement.Pools;
 
 /** Registers the support for connectors, and the monitoring of components, with the node. */
@@ -32,17 +35,22 @@ public final class ConnectorCapability {
             .alarm(
                     MissingStandbyAlarms.TYPE,
                     "A call bridge, gateway or service account that has had a standby has been without one for 30 s, or a pool has only one of its instances left. `about` is its address.")
+            .alarm(
+                    NameConflictAlarms.TYPE,
+                    "For 30 s, two connectors have had one name, two programs have replaced each other at one connector, or a program has been connected directly beside the holder of a lease. `about` is the address, followed in the first two cases by the connector's name.")
             .build();
 
     private ConnectorCapability() {}
 
-    public static void install(NodeContext node, NodeListQuery nodes) {
+    public static void install(NodeContext node, NodeListQuery nodes, Supplier<List<ConnectorNote>> notes) {
         MissingComponentAlarms missing = new MissingComponentAlarms(
                 node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
         node.hooks().addAlarms(missing);
         Pools pools = Pools.of(node.cluster(), node.callBridges(), node.timers());
         node.hooks().addAlarms(new UnresponsiveProgramAlarms(pools.leases(), node.timers()));
         node.hooks().addAlarms(new MissingStandbyAlarms(pools, node.timers()));
+        node.hooks().addAlarms(new PoolOutageAlarms(pools, node.callBridges(), node.settings()::domainNames));
+        node.hooks().addAlarms(new NameConflictAlarms(pools, notes));
         node.hooks().closeWithNode("the metrics of pools", new PoolMetrics(pools, node.metrics()));
         node.hooks().closeWithNode("the record of components", missing);
         node.hooks()

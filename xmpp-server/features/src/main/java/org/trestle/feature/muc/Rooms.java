@@ -141,10 +141,14 @@ public final class Rooms {
 
     /** Returns the occupants of a room, using only the replicated tables. */
     public static List<Occupant> occupants(Tables tables, BareJid room) {
+        return sessions(tables, room).stream().filter(Occupant::primary).toList();
+    }
+
+    /** Like {@link #occupants(Tables, BareJid)}, but with every session of a shared nickname. */
+    public static List<Occupant> sessions(Tables tables, BareJid room) {
         String prefix = room + "/";
         return tables.rows(RoomStore.OCCUPANTS, prefix).stream()
                 .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
-                .filter(Occupant::primary)
                 .toList();
     }
 

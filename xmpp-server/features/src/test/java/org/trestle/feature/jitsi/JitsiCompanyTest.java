@@ -29,12 +29,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.jitsi.admin.JitsiAlarms;
+import org.trestle.feature.jitsi.admin.SharedNicknameAlarms;
 import org.trestle.feature.jitsi.filesharing.FileTokenKey;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -302,7 +304,38 @@ final class JitsiCompanyTest {
                 after(Duration.ofMinutes(16), nanos, alarms));
     }
 
-    private List<String> after(Duration time, AtomicLong nanos, JitsiAlarms alarms) throws Exception {
+    @Test
+    void aSharedNicknameIsReportedWhileBothBridgesRun() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        SharedNicknameAlarms alarms = new SharedNicknameAlarms(meet.cluster.node(1), nanos::get);
+        BareJid brewery = INSTALLATION.brewery();
+        Peer first = meet.serviceAccount(1, "jvb");
+        Peer second = Peer.bind(meet.cluster.node(0), meet.cluster.loop(), BareJid.of("jvb@auth." + DOMAIN), "clone");
+        until(enter(first, brewery, "one"), brewery + "/one");
+        until(enter(second, brewery, "one"), brewery + "/one");
+        assertEquals(List.of(), after(Duration.ZERO, nanos, alarms));
+        answerRequests(second);
+        assertEquals(List.of(), after(Duration.ofSeconds(10), nanos, alarms), "the first may have crashed");
+        for (int round = 0; round < 3; round++) {
+            answerRequests(first);
+            answerRequests(second);
+            assertEquals(
+                    List.of("jitsiNicknameConflict " + brewery + "/one"), after(Duration.ofSeconds(30), nanos, alarms));
+        }
+        second.closeStream();
+        assertEquals(List.of(), after(Duration.ZERO, nanos, alarms));
+    }
+
+    private void answerRequests(Peer peer) throws Exception {
+        meet.cluster.settle();
+        while (!peer.inbox.isEmpty()) {
+            if (peer.inbox.remove() instanceof Iq iq && iq.isRequest()) {
+                peer.send(iq.result());
+            }
+        }
+    }
+
+    private List<String> after(Duration time, AtomicLong nanos, AlarmTracker.Source alarms) throws Exception {
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
         meet.cluster.settle();

@@ -45,16 +45,19 @@ import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.placement.Pools;
+import org.trestle.xmpp.pool.PoolOutage;
 import org.trestle.xmpp.pool.PoolReport;
 
 /** The commands {@code xmpp callbridge status}, {@code switch} and {@code retire-standby}. */
 public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.Connections {
     private static final int MAX_FAILOVERS = 5;
+    private static final int MAX_UNKNOWN_ADDRESSES = 5;
 
     /** This equals the default response timeout of a connector's program. */
     private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(12);
@@ -162,16 +165,25 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         Set<String> silentNodes = new ConcurrentSkipListSet<>();
         List<CompletionStage<BridgeMeasurement>> measurements =
                 addresses.stream().map(each -> measure(each, silentNodes)).toList();
+        CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster);
         Map<String, RecipientBacklog> backlogs =
                 Await.done(ServiceBacklogQuery.of(cluster, node -> true), Await.CHANGE_TIMEOUT);
+        InactiveConnectors inactive =
+                new InactiveConnectors(leases, Await.done(notes, Await.CHANGE_TIMEOUT), timers.now());
         List<BridgeStatus> all = new ArrayList<>();
         for (int i = 0; i < addresses.size(); i++) {
             String address = addresses.get(i);
             BridgeMeasurement measured = Await.done(measurements.get(i), Await.CHANGE_TIMEOUT);
             RecipientBacklog backlog = backlogs.get(address);
             RecipientBacklog lasting = backlog != null && backlog.isLasting() ? backlog : null;
-            all.add(isPool(address) ? statusOfPool(address, measured, lasting) : statusOf(address, measured, lasting));
+            all.add(
+                    isPool(address)
+                            ? statusOfPool(address, measured, lasting, inactive)
+                            : statusOf(address, measured, lasting, inactive));
         }
+        inactive.refusedOutside(addresses()).stream()
+                .limit(MAX_UNKNOWN_ADDRESSES)
+                .forEach(request::progress);
         if (!silentNodes.isEmpty()) {
             request.progress("the backlogs and response times omit " + String.join(", ", silentNodes)
                     + ", which did not answer");
@@ -183,20 +195,30 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         return ConnectorLeases.isComponent(address) && pools.isPool(address);
     }
 
-    private BridgeStatus statusOf(String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting) {
+    private BridgeStatus statusOf(
+            String address,
+            BridgeMeasurement measured,
+            @Nullable RecipientBacklog lasting,
+            InactiveConnectors inactive) {
         Lease lease = leases.of(address);
         return new BridgeStatus(
                 address,
-                instances(address, lease, measured),
+                inactive.addTo(instances(address, lease, measured), address),
                 nodes(address),
                 measured,
                 lasting == null ? null : lasting.total(),
                 failovers(address, lease),
                 ConnectorLeases.isComponent(address)
-                        && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE);
+                        && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE,
+                false,
+                null);
     }
 
-    private BridgeStatus statusOfPool(String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting) {
+    private BridgeStatus statusOfPool(
+            String address,
+            BridgeMeasurement measured,
+            @Nullable RecipientBacklog lasting,
+            InactiveConnectors inactive) {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
                 .sorted(Comparator.comparing(Lease.Ending::time).reversed())
@@ -205,18 +227,22 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                 .toList();
         return new BridgeStatus(
                 address,
-                PoolReport.of(pools, address).stream()
-                        .map(report -> BridgeStatus.Instance.of(
-                                report,
-                                lasting == null
-                                        ? null
-                                        : lasting.ofSlowInstances().get(report.name())))
-                        .toList(),
+                inactive.addTo(
+                        PoolReport.of(pools, address).stream()
+                                .map(report -> BridgeStatus.Instance.of(
+                                        report,
+                                        lasting == null
+                                                ? null
+                                                : lasting.ofSlowInstances().get(report.name())))
+                                .toList(),
+                        address),
                 nodes(address).stream().distinct().toList(),
                 measured,
                 lasting == null ? null : lasting.total(),
                 endings,
-                false);
+                false,
+                true,
+                PoolOutage.of(pools, address));
     }
 
     private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {

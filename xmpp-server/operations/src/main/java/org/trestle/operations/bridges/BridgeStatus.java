@@ -3,6 +3,7 @@ package org.trestle.operations.bridges;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.BacklogOutput;
@@ -13,6 +14,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.pool.PoolOutage;
 import org.trestle.xmpp.pool.PoolReport;
 
 /**
@@ -22,6 +24,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * @param lastingBacklog null unless it has one
  * @param failovers the latest changes of its instance or node, newest first
  * @param isDraining whether the whole bridge is drained
+ * @param outage null unless it is a pool that cannot serve a new call
  */
 public record BridgeStatus(
         String address,
@@ -30,13 +33,16 @@ public record BridgeStatus(
         BridgeMeasurement measured,
         @Nullable Backlog lastingBacklog,
         List<Failover> failovers,
-        boolean isDraining) {
+        boolean isDraining,
+        boolean isPool,
+        @Nullable PoolOutage outage) {
     /**
      * @param name null for a connection without a lease
      * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}; in a pool, the label of a
-     *     {@link PoolReport.State}
+     *     {@link PoolReport.State}; or {@code waiting} or {@code refused}
      * @param pool null unless the instance belongs to a pool
      * @param lastingBacklog null unless the instance belongs to a pool and has one
+     * @param reason why it waits, is refused or is interrupted
      */
     record Instance(
             @Nullable String name,
@@ -44,9 +50,26 @@ public record BridgeStatus(
             String role,
             @Nullable Instant since,
             @Nullable PoolReport pool,
-            @Nullable Backlog lastingBacklog) {
+            @Nullable Backlog lastingBacklog,
+            @Nullable String reason) {
         Instance(@Nullable String name, String host, String role, @Nullable Instant since) {
-            this(name, host, role, since, null, null);
+            this(name, host, role, since, null, null, null);
+        }
+
+        static Instance inactive(@Nullable String name, String host, String role, String reason) {
+            return new Instance(name, host, role, null, null, null, reason);
+        }
+
+        Instance withReason(String text) {
+            return new Instance(name, host, role, since, pool, lastingBacklog, text);
+        }
+
+        Instance inPool(@Nullable PoolReport report) {
+            return new Instance(name, host, role, since, report, lastingBacklog, reason);
+        }
+
+        boolean isSamePeer(Instance other) {
+            return Objects.equals(name, other.name) && host.equals(other.host);
         }
 
         static Instance of(PoolReport report, @Nullable Backlog lastingBacklog) {
@@ -58,7 +81,7 @@ public record BridgeStatus(
             Instant since = holder != null && report.state() == PoolReport.State.ACTIVE
                     ? holder.since().truncatedTo(ChronoUnit.SECONDS)
                     : null;
-            return new Instance(report.name(), host, report.state().label(), since, report, lastingBacklog);
+            return new Instance(report.name(), host, report.state().label(), since, report, lastingBacklog, null);
         }
 
         boolean isDraining() {
@@ -69,7 +92,8 @@ public record BridgeStatus(
             return (name == null ? "(no lease)" : name) + " at " + host + ", " + role
                     + (since == null ? "" : " since " + since)
                     + (isDraining() && !role.startsWith("drain") ? ", drained" : "")
-                    + load() + (lastingBacklog == null ? "" : ", lasting backlog of " + lastingBacklog.describe());
+                    + load() + (lastingBacklog == null ? "" : ", lasting backlog of " + lastingBacklog.describe())
+                    + (reason == null ? "" : ": " + reason);
         }
 
         String load() {
@@ -96,7 +120,8 @@ public record BridgeStatus(
             .optional("calls", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.calls())
             .optional("participants", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.participants())
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining() ? true : null)
-            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Instance::lastingBacklog);
+            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Instance::lastingBacklog)
+            .optional("reason", OutputSchema.TEXT, Instance::reason);
 
     private static final OutputFields<Failover> FAILOVER = OutputFields.<Failover>of()
             .with("at", OutputSchema.TEXT, Failover::at)
@@ -110,6 +135,7 @@ public record BridgeStatus(
 
     private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
             .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
+            .optional("Pool", "pool", OutputSchema.TEXT, BridgeStatus::poolText)
             .with(
                     "Instance",
                     "instances",
@@ -132,6 +158,8 @@ public record BridgeStatus(
 
     public static final OutputFields<BridgeStatus> FIELDS = OutputFields.<BridgeStatus>of()
             .with("address", OutputSchema.TEXT, BridgeStatus::address)
+            .optional("pool", OutputSchema.FLAG, each -> each.isPool ? true : null)
+            .optional("outage", OutputSchema.TEXT, each -> each.outage == null ? null : each.outage.reason())
             .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
@@ -145,17 +173,19 @@ public record BridgeStatus(
     static final OutputFields<List<BridgeStatus>> LIST =
             OutputFields.blocks("bridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
 
-    /** Returns whether it is connected, and no instance is known to be starting or failing. */
+    /** Returns whether it is connected, serves new calls, and no instance is known to be starting or failing. */
     public boolean works() {
         return !nodes.isEmpty()
+                && outage == null
                 && instances.stream()
-                        .allMatch(each -> each.role.matches("active|standby|draining|drained|disconnected"));
+                        .allMatch(each ->
+                                each.role.matches("active|standby|draining|drained|disconnected|waiting|refused"));
     }
 
     /** Returns one line for an overview. */
     public String summary() {
         return address + ": " + (nodes.isEmpty() ? "NOT CONNECTED" : "connected to " + String.join(", ", nodes))
-                + (isDraining ? "; draining" : "")
+                + (isDraining ? "; draining" : "") + (outage == null ? "" : "; the pool " + poolText())
                 + (lastingBacklog == null ? "" : "; lasting backlog of " + lastingBacklog.describe())
                 + instances.stream()
                         .map(each -> "; " + each.role + " at " + each.host + each.load())
@@ -164,6 +194,13 @@ public record BridgeStatus(
 
     private static Instant timeOf(Disconnect disconnect) {
         return disconnect.at().truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    private @Nullable String poolText() {
+        if (outage != null) {
+            return "CANNOT SERVE NEW CALLS, because " + outage.reason();
+        }
+        return isPool ? "accepts new calls" : null;
     }
 
     private String backlogText() {

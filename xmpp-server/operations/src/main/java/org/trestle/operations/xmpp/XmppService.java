@@ -38,6 +38,7 @@ import org.trestle.server.DrainProgress;
 import org.trestle.server.RecipientBacklog;
 import org.trestle.server.RedirectTargets;
 import org.trestle.server.XmppServer;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 
 /**
@@ -225,6 +226,11 @@ public final class XmppService {
     public Stream<ConnectedPeerInfo> online() {
         XmppServer running = server;
         return running == null ? Stream.empty() : running.online();
+    }
+
+    public List<ConnectorNote> connectorNotes() {
+        XmppServer running = server;
+        return running == null ? List.of() : running.connectorNotes();
     }
 
     /** Returns what waits on this node for its recipients. */

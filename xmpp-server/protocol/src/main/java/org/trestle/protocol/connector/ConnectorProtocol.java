@@ -47,6 +47,9 @@ public final class ConnectorProtocol {
     /** How long a connector keeps the lease while it stops its program. */
     public static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
+    /** The attribute of a handshake which says that several programs with this address keep replacing each other at the connector. */
+    public static final String CONTESTED_ATTRIBUTE = "contested";
+
     /** Tells a node that the component has gone, so that its lease ends when this connection closes. */
     public static final Element RELEASE = Element.of("release", NAMESPACE).build();
 

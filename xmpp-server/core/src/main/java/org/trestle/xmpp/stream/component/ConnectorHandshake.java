@@ -11,8 +11,13 @@ import org.trestle.protocol.xml.Element;
  *
  * @param link the name that the connections of one link share, or an empty string if the peer has given none
  * @param position the last stanza from the log that the link has received
+ * @param isContested see {@link ConnectorProtocol#CONTESTED_ATTRIBUTE}
  */
-public record ConnectorHandshake(String link, StanzaPosition position) {
+public record ConnectorHandshake(String link, StanzaPosition position, boolean isContested) {
+    public ConnectorHandshake(String link, StanzaPosition position) {
+        this(link, position, false);
+    }
+
     /** Returns null for the handshake of a plain component. */
     static @Nullable ConnectorHandshake read(Element handshake) {
         if (!"1".equals(handshake.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE))) {
@@ -21,6 +26,7 @@ public record ConnectorHandshake(String link, StanzaPosition position) {
         String link = handshake.attribute(ConnectorProtocol.LINK_ATTRIBUTE);
         return new ConnectorHandshake(
                 link != null && LeaseRequest.isName(link) ? link : "",
-                StanzaPosition.parse(handshake.attribute(ConnectorProtocol.POSITION_ATTRIBUTE)));
+                StanzaPosition.parse(handshake.attribute(ConnectorProtocol.POSITION_ATTRIBUTE)),
+                handshake.attribute(ConnectorProtocol.CONTESTED_ATTRIBUTE) != null);
     }
 }

@@ -64,6 +64,9 @@ public final class JitsiCapability {
             .alarm(
                     JitsiAlarms.BRIDGE_MISSING,
                     "Jitsi Meet has had no videobridge for 30 s, or one has left without a graceful shutdown in the last 15 minutes. `about` is the domain, and in that case a slash and the bridge.")
+            .alarm(
+                    SharedNicknameAlarms.TYPE,
+                    "Several running videobridges, Jibris or Jigasis have the same nickname, so the focus uses only one. `about` is their occupant JID in the brewery room.")
             .limits(() -> List.of(JitsiServiceDispatcher.MEETING_DATA_BYTES, FileTokenIssuer.MEETING_FILE_TOKENS))
             .build();
 
@@ -97,6 +100,7 @@ public final class JitsiCapability {
                 .add(new JitsiCommands(
                         cluster, node.accounts(), node.callBridges(), node.settings(), turn, node.random()));
         node.hooks().addAlarms(new JitsiAlarms(cluster, timers::nanos));
+        node.hooks().addAlarms(new SharedNicknameAlarms(cluster, timers::nanos));
         node.hooks()
                 .extendMechanisms(others -> new TokenMechanisms(cluster.tables(), others, timers::now, timers::nanos));
     }

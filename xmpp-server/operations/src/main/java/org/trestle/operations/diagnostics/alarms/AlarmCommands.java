@@ -132,7 +132,7 @@ public final class AlarmCommands implements Subsystem {
                     Alarm.VERSIONS_MIXED,
                     Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
-            case Alarm.BRIDGE_REFUSED ->
+            case Alarm.BRIDGE_REFUSED, Alarm.POOL_UNAVAILABLE ->
                 new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());
             case Alarm.CERTIFICATE_ENDING,
                     Alarm.CERTIFICATE_NAME_MISSING,

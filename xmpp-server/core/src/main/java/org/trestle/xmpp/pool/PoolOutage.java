@@ -1,0 +1,35 @@
+package org.trestle.xmpp.pool;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.placement.HostSelector;
+import org.trestle.xmpp.placement.PoolInstance;
+import org.trestle.xmpp.placement.Pools;
+
+/** Why a pool cannot serve a new call. */
+public enum PoolOutage {
+    NO_INSTANCE("no instance is connected"),
+    ALL_DRAINED("every connected instance is drained"),
+    NONE_READY("every instance that is not drained is starting, unresponsive or unreachable");
+
+    private final String reason;
+
+    PoolOutage(String reason) {
+        this.reason = reason;
+    }
+
+    public String reason() {
+        return reason;
+    }
+
+    /** Asks the rule that places the calls. Returns null if it chooses an instance that works. */
+    public static @Nullable PoolOutage of(Pools pools, String domain) {
+        List<PoolInstance> instances = pools.instances(domain);
+        PoolInstance chosen = HostSelector.forNewCall(
+                instances.stream().map(each -> each.withCalls(0)).toList());
+        if (chosen == null) {
+            return instances.isEmpty() ? NO_INSTANCE : ALL_DRAINED;
+        }
+        return chosen.isReady() ? null : NONE_READY;
+    }
+}

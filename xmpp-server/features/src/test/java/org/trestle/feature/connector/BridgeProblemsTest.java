@@ -1,0 +1,125 @@
+package org.trestle.feature.connector;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.protocol.connector.LeaseRequest;
+import org.trestle.protocol.connector.ProgramState;
+import org.trestle.protocol.connector.StanzaPosition;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.server.Peer;
+import org.trestle.server.TestCluster;
+import org.trestle.xmpp.component.ConnectorNote;
+import org.trestle.xmpp.component.ConnectorNoteStore;
+import org.trestle.xmpp.pool.PoolOutage;
+import org.trestle.xmpp.stream.component.ConnectorHandshake;
+
+/** A problem of a bridge's instances is reported for as long as it lasts. */
+@Tag("slow")
+@Tag("selection")
+final class BridgeProblemsTest extends CallProgramsFixture {
+    private final AlarmTracker.Source outages =
+            new PoolOutageAlarms(pools, cluster.node(0).callBridges, () -> List.of(TestCluster.DOMAIN));
+    private final AlarmTracker.Source conflicts = new NameConflictAlarms(pools, this::notes);
+
+    BridgeProblemsTest() throws Exception {}
+
+    @Test
+    void aPoolHasAnAlarmWhileNoWorkingInstanceGetsNewCalls() throws Exception {
+        makePool();
+        assertRaised(outages, PoolOutageAlarms.DELAY, PoolOutage.NO_INSTANCE.reason());
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        start("b", FakeCallProgram.Kind.SIMPLE);
+        drain("a", BridgeDrains.Drain.KEEPS_CALLS);
+        assertEquals(List.of(), outages.now());
+        TestCluster.await(pools.leases().report(BRIDGE, "b", ProgramState.STARTING, null));
+        assertRaised(outages, PoolOutageAlarms.DELAY, PoolOutage.NONE_READY.reason());
+        exit("b");
+        assertActive(outages, PoolOutage.ALL_DRAINED.reason());
+        drain("a", BridgeDrains.Drain.NONE);
+        assertEquals(List.of(), outages.now());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void twoConnectorsWithOneNameAreReportedUntilOneStops(boolean isPool) throws Exception {
+        if (isPool) {
+            makePool();
+        }
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        for (int second = 0; second <= 40; second += 5) {
+            Peer clone = instance("clone");
+            clone.leaseRequest = new LeaseRequest("a", "clone", false);
+            clone.handshake(cluster.node(0), SECRET);
+            assertEquals(
+                    second >= NameConflictAlarms.DELAY.toSeconds() ? 1 : 0,
+                    conflicts.now().size());
+            pass(5);
+        }
+        pass(8);
+        assertEquals(List.of(), conflicts.now());
+    }
+
+    @Test
+    void aDirectConnectionBesideTheHolderIsReportedUntilItCloses() throws Exception {
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        Peer direct = new Peer(cluster.loop(), Jid.of(BRIDGE)).attach(cluster.node(0), SECRET);
+        assertRaised(conflicts, NameConflictAlarms.DELAY, "without a connector");
+        direct.closeStream();
+        pass(1);
+        assertEquals(List.of(), conflicts.now());
+    }
+
+    @Test
+    void programsThatReplaceEachOtherAreReportedUntilTheyStop() throws Exception {
+        Peer contested = instance("a");
+        contested.connectorHandshake = new ConnectorHandshake("a", StanzaPosition.START, true);
+        peers.add(contested.attach(cluster.node(0), SECRET));
+        assertRaised(conflicts, NameConflictAlarms.DELAY, "keep replacing each other");
+        pass(30);
+        assertEquals(List.of(), conflicts.now());
+    }
+
+    @Test
+    void refusalsAreNotedAndThoseWithoutTheSecretDisplaceNoOther() throws Exception {
+        makePool();
+        new Peer(cluster.loop(), Jid.of(BRIDGE)).handshake(cluster.node(0), SECRET);
+        for (int i = 0; i < 40; i++) {
+            instance("mistyped" + i).handshake(cluster.node(0), "wrong");
+        }
+        assertEquals(17, notes().size());
+        assertTrue(notes().get(0).reason().contains("must connect through a connector"));
+        assertEquals("mistyped39", notes().get(16).instance());
+        pass(ConnectorNoteStore.RETENTION.toSeconds());
+        assertEquals(List.of(), notes());
+    }
+
+    private List<ConnectorNote> notes() {
+        return ConnectorNote.decode(cluster.node(1)
+                .rpc()
+                .call(cluster.node(0).self(), ConnectorNote.SUBJECT, new byte[0])
+                .toCompletableFuture()
+                .join());
+    }
+
+    private void assertRaised(AlarmTracker.Source alarms, Duration delay, String text) throws Exception {
+        assertEquals(List.of(), alarms.now());
+        pass(delay.toSeconds());
+        assertActive(alarms, text);
+    }
+
+    private static void assertActive(AlarmTracker.Source alarms, String text) {
+        List<Alarm> active = alarms.now();
+        assertEquals(1, active.size());
+        assertTrue(active.get(0).description().contains(text), active::toString);
+    }
+}
