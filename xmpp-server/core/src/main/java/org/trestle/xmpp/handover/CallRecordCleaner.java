@@ -104,7 +104,7 @@ record CallRecordCleaner(
                 .removeIf(seat -> seat.state == Seat.State.LEFT
                         && seat.knownTo.isEmpty()
                         && seat.changed.isBefore(readLimit)
-                        && !(instances.pools().isPool(domain) && hasPresenceIn(call.call, seat)));
+                        && !hasPresenceIn(call.call, seat));
     }
 
     private static Stream<String> nameIfWorking(Lease.@Nullable Holder holder, Instant readLimit) {

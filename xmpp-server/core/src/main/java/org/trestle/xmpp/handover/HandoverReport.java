@@ -2,15 +2,12 @@ package org.trestle.xmpp.handover;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.Lease;
-import org.trestle.xmpp.placement.CallPlacement;
 
 /**
  * The result of the handover to one instance, in the whole cluster. It is complete for a minute after the handover.
@@ -24,26 +21,13 @@ public record HandoverReport(Map<HandoverOutcome, Integer> outcomes, int waiting
         return of(CallRecordStore.read(tables, domain), call -> BridgeInstances.idOf(successor.session()));
     }
 
-    /** Reads the state of these calls of a pool at their present owners. */
-    public static HandoverReport of(Tables tables, List<CallPlacement> placements) {
-        Map<Jid, String> owners = new HashMap<>();
-        placements.forEach(each -> owners.put(each.call(), BridgeInstances.idOf(each.term())));
-        return of(
-                CallRecordStore.read(tables, "").stream()
-                        .filter(each -> owners.containsKey(each.call))
-                        .toList(),
-                call -> Objects.requireNonNull(owners.get(call)));
-    }
-
     static HandoverReport of(List<CallRecord> calls, Function<Jid, String> successors) {
         Map<HandoverOutcome, Integer> outcomes = new EnumMap<>(HandoverOutcome.class);
         int waiting = 0;
         for (CallRecord call : calls) {
             String instance = successors.apply(call.call);
             for (Seat seat : call.seats()) {
-                if (seat.isAwaitedBy(instance)
-                        || seat.hasOtherRole()
-                        || (seat.isPresent() && !call.isOpenAt(instance))) {
+                if (isUndecided(call, seat, instance)) {
                     waiting++;
                 } else if (seat.outcomeInstance.equals(instance)) {
                     outcomes.merge(seat.outcome, 1, Integer::sum);
@@ -51,6 +35,10 @@ public record HandoverReport(Map<HandoverOutcome, Integer> outcomes, int waiting
             }
         }
         return new HandoverReport(outcomes, waiting);
+    }
+
+    static boolean isUndecided(CallRecord call, Seat seat, String successor) {
+        return seat.isAwaitedBy(successor) || seat.hasOtherRole() || (seat.isPresent() && !call.isOpenAt(successor));
     }
 
     public int total() {

@@ -382,6 +382,8 @@ final class CallRestorationTest extends BridgeHandoverFixture {
         start("a", first);
         assertEquals(Map.of(), first.roles);
         assertFalse(cluster.node(0).tables().rows(CallRecordStore.TABLE).isEmpty());
+        leave("ann"); // A seat also stays while its user has presence in the call.
+        leave("ben");
         pass(160);
         assertEquals(List.of(), cluster.node(0).tables().rows(CallRecordStore.TABLE));
     }

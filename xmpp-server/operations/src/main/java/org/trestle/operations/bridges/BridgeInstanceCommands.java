@@ -47,6 +47,8 @@ import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.handover.HandoverCensus;
+import org.trestle.xmpp.handover.HandoverReport;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
@@ -335,8 +337,31 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         String address = switchableAddress(request.argument(0));
         String wait = request.option("--wait");
         Duration timeout = wait == null ? SWITCH_TIMEOUT : TimeArgument.parseDuration(wait, MAX_SWITCH_TIMEOUT);
-        String target = new InstanceSwitch(leases, timers, this, address).run(request.option("--to"), timeout, request);
-        return new HandoverConfirmation(cluster.tables(), leases).await(request, address, target);
+        Lease.Holder former = leases.of(address).holder();
+        boolean isComponent = ConnectorLeases.isComponent(address);
+        HandoverCensus census =
+                new HandoverCensus(pools, isComponent && former != null ? Set.of(former.session()) : Set.of());
+        String target =
+                new InstanceSwitch(leases, timers, this, address, census).run(request.option("--to"), timeout, request);
+        String switched = target + " is now the active instance of " + address;
+        if (isComponent
+                && !callBridges.hasHandover(ComponentAddresses.presumedNameOf(address, callBridges::isComponent))) {
+            int removed = census.update().total();
+            return removed == 0
+                    ? Confirmation.of(switched)
+                    : Confirmation.of(
+                            switched, "participants who must join again, because the handover is off: " + removed);
+        }
+        HandoverReport report =
+                new HandoverConfirmation(census).await(request, switched, "check the log of the program on " + target);
+        Lease.Holder holder = leases.of(address).holder();
+        if (holder == null || !holder.instance().name().equals(target)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    target + " has lost the lease of " + address
+                            + " again; the next instance takes over; see \"xmpp callbridge status " + address + "\"");
+        }
+        return report.total() == 0 ? Confirmation.of(switched) : Confirmation.of(switched, report.summary());
     }
 
     private Confirmation retireStandby(ConsoleRequest request) throws ConsoleException {

@@ -20,7 +20,6 @@ import org.trestle.cluster.api.ReadSet;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.drain.DrainCommands;
-import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -30,6 +29,7 @@ import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
@@ -78,7 +78,7 @@ public final class BridgePoolCommands implements Subsystem {
                                 "xmpp callbridge drain",
                                 "<name> [<instance>] [--wait [TIME]] [--move] [--force]",
                                 "places no new call on a call bridge, or on one instance of a pool; --wait: waits until its calls have ended;"
-                                        + " --move: hands them over",
+                                        + " --move: hands them over; --force: also if new calls are refused or participants are removed",
                                 BridgePoolCommands::drain)),
                 CommandDefinition.changingValue(
                         BridgePoolCommands::drains,
@@ -212,30 +212,31 @@ public final class BridgePoolCommands implements Subsystem {
         if (request.has(MOVE) && !target.canMoveCalls(callBridges.hasHandover(target.bridge()))) {
             throw conflict("the calls of " + target.description() + " cannot be moved; " + target.howToMove());
         }
-        Set<Jid> calls = ReadSet.untracked(target::calls);
+        HandoverCensus census = new HandoverCensus(pools, request.has(MOVE) ? target.sessions() : Set.of());
+        HandoverConfirmation handover = new HandoverConfirmation(census);
+        String losses = handover.foreseeableLosses();
+        if (losses != null && !request.has(FORCE)) {
+            throw conflict("moving the calls of " + target.description() + " would remove " + losses + "; omit " + MOVE
+                    + " to let the calls end, or add " + FORCE);
+        }
         Drain drain = request.has(MOVE) ? Drain.MOVES_CALLS : Drain.KEEPS_CALLS;
         Await.appliedEverywhere(cluster, pools.drains().set(target.bridge(), target.instance(), drain));
         String undo = "it gets no new calls until you run \"xmpp callbridge undrain "
                 + (target.bridge() + " " + target.instance()).strip() + "\"";
-        if (!request.has(WAIT) || !awaitEmpty(request, target, timeout)) {
-            return Confirmation.of(target.description() + " is draining; " + target.progress(), undo);
+        if (!request.has(WAIT) || !awaitEmpty(request, target, census, timeout)) {
+            String draining = target.description() + " is draining; " + target.progress();
+            return losses == null
+                    ? Confirmation.of(draining, undo)
+                    : Confirmation.of(draining, "the move removes " + losses, undo);
         }
         String drained = target.description() + " has no calls, and can be stopped";
-        HandoverReport report = request.has(MOVE) ? awaitHandover(target, calls) : null;
-        if (report == null || report.total() == 0) {
-            return Confirmation.of(drained, undo);
-        }
-        if (!report.hasTakenAllBack()) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    drained + ", but not everybody is still in a call; " + report.summary()
-                            + "; the removed users must join again; check the logs of the other instances");
-        }
-        return Confirmation.of(drained, report.summary(), undo);
+        HandoverReport report = handover.await(request, drained, "check the logs of the other instances");
+        return report.total() == 0 ? Confirmation.of(drained, undo) : Confirmation.of(drained, report.summary(), undo);
     }
 
     /** Returns false if the operator has stopped waiting. */
-    private boolean awaitEmpty(ConsoleRequest request, DrainTarget target, Duration timeout) throws ConsoleException {
+    private boolean awaitEmpty(ConsoleRequest request, DrainTarget target, HandoverCensus census, Duration timeout)
+            throws ConsoleException {
         long start = System.nanoTime();
         String reported = "";
         while (true) {
@@ -245,6 +246,7 @@ public final class BridgePoolCommands implements Subsystem {
                         ErrorCategory.CONFLICT,
                         "somebody has ended the drain of " + target.description() + ", so do not stop it");
             }
+            census.update();
             // A node without a quorum does not know of the latest calls.
             if (target.calls().isEmpty() && cluster.serving()) {
                 ReadBarrier.require(cluster);
@@ -266,16 +268,6 @@ public final class BridgePoolCommands implements Subsystem {
             reported = progress;
             pause();
         }
-    }
-
-    private HandoverReport awaitHandover(DrainTarget target, Set<Jid> calls) throws ConsoleException {
-        long start = System.nanoTime();
-        HandoverReport report = target.handoverOf(calls);
-        while (report.waiting() > 0 && System.nanoTime() - start < HandoverConfirmation.TIMEOUT.toNanos()) {
-            pause();
-            report = target.handoverOf(calls);
-        }
-        return report;
     }
 
     private Confirmation undrain(ConsoleRequest request) throws ConsoleException {

@@ -3,7 +3,6 @@ package org.trestle.operations.bridges;
 import java.util.Set;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.handover.HandoverReport;
 
 /** What {@code xmpp callbridge drain} empties: an instance of a pool, or a whole bridge. */
 sealed interface DrainTarget permits DrainedInstance, DrainedBridge {
@@ -35,8 +34,8 @@ sealed interface DrainTarget permits DrainedInstance, DrainedBridge {
     /** Describes the running calls in one line. */
     String progress();
 
-    /** Returns what has become of the participants of these calls, as far as the cluster hands them over itself. */
-    HandoverReport handoverOf(Set<Jid> calls);
+    /** Returns the sessions whose participants the cluster hands over itself. */
+    Set<String> sessions();
 
     static String describe(int calls, int participants) {
         return "calls: " + calls + ", participants: " + participants;

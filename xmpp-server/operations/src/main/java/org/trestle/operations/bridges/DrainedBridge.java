@@ -11,7 +11,6 @@ import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.handover.CallParticipants;
-import org.trestle.xmpp.handover.HandoverReport;
 import org.trestle.xmpp.placement.CallIdStore;
 import org.trestle.xmpp.placement.Pools;
 
@@ -125,7 +124,7 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
     }
 
     @Override
-    public HandoverReport handoverOf(Set<Jid> calls) {
-        return new HandoverReport(Map.of(), 0); // The participants of a space join its next bridge themselves.
+    public Set<String> sessions() {
+        return Set.of(); // The participants of a space join its next bridge themselves.
     }
 }

@@ -10,7 +10,6 @@ import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.xmpp.handover.HandoverReport;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.PoolInstance;
@@ -126,12 +125,10 @@ record DrainedInstance(Pools pools, String bridge, List<String> addresses, Strin
     }
 
     @Override
-    public HandoverReport handoverOf(Set<Jid> calls) {
-        return HandoverReport.of(
-                pools.cluster().tables(),
-                pools.placements().all("").stream()
-                        .filter(each ->
-                                calls.contains(each.call()) && !each.formers().isEmpty())
-                        .toList());
+    public Set<String> sessions() {
+        return instances()
+                .filter(each -> each.name().equals(instance))
+                .map(PoolInstance::session)
+                .collect(Collectors.toSet());
     }
 }

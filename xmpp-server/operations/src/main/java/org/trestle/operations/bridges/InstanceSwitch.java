@@ -11,6 +11,7 @@ import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 
@@ -20,6 +21,7 @@ final class InstanceSwitch {
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(25);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final int POLLS_PER_CENSUS = 5;
     private static final Duration PROGRESS_DELAY = Duration.ofSeconds(3);
 
     /** A connector that has not reported on its program after this time is of release 1.2. */
@@ -37,8 +39,11 @@ final class InstanceSwitch {
     private final Connections connections;
     private final String address;
     private final String seeStatus;
+    private final HandoverCensus census;
 
-    InstanceSwitch(ConnectorLeases leases, Timers timers, Connections connections, String address) {
+    InstanceSwitch(
+            ConnectorLeases leases, Timers timers, Connections connections, String address, HandoverCensus census) {
+        this.census = census;
         this.leases = leases;
         this.timers = timers;
         this.connections = connections;
@@ -68,6 +73,7 @@ final class InstanceSwitch {
                     wanted + " is no standby of " + address
                             + (standbys.isEmpty() ? seeStatus : "; choose one of: " + String.join(", ", standbys)));
         }
+        census.update();
         Await.done(
                 leases.switchTo(
                         address, wanted == null ? "" : wanted, timers.now().plus(timeout)),
@@ -79,7 +85,10 @@ final class InstanceSwitch {
     private void awaitSuccessor(Lease.Holder former, Duration timeout, ConsoleRequest request) throws ConsoleException {
         long start = System.nanoTime();
         boolean hasReported = false;
-        while (isUndisturbed(leases.of(address), former)) {
+        for (int polls = 1; isUndisturbed(leases.of(address), former); polls++) {
+            if (polls % POLLS_PER_CENSUS == 0) {
+                census.update();
+            }
             long waited = System.nanoTime() - start;
             if (waited >= timeout.toNanos()
                     && isUndisturbed(Await.done(leases.cancelSwitch(address), Await.CHANGE_TIMEOUT), former)) {
@@ -106,6 +115,9 @@ final class InstanceSwitch {
     private String awaitWorking(Lease.Holder former, @Nullable String wanted) throws ConsoleException {
         long start = System.nanoTime();
         for (long waited = 0; waited < TAKEOVER_TIMEOUT.toNanos(); waited = System.nanoTime() - start) {
+            if (waited / POLL_INTERVAL.toNanos() % POLLS_PER_CENSUS == 0) {
+                census.update();
+            }
             Lease lease = leases.of(address);
             Lease.Holder holder = lease.holder();
             if (holder != null && !lease.isHeldBy(former.session())) {
