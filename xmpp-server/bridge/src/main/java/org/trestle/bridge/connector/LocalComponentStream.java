@@ -30,8 +30,8 @@ import org.trestle.protocol.xml.Token;
  * stream answers the handshake and pings the program, but keeps its stanzas. The link asks for the lease only when the program has
  * reacted, so a program that has hung, has abandoned its handshake or is still starting displaces nobody.
  *
- * <p>A program may also abandon its handshake while no node answers. It is therefore checked in the same way if it then gets the lease
- * without an invitation.
+ * <p>A program may also abandon its handshake while no node answers. The stream then answers it after a few seconds, and keeps its
+ * stanzas as in any outage. Even that can be too late, so such a program must react when it gets the lease.
  *
  * <p>A program that keeps timing out on its handshake is answered without an invitation, and stays a standby while it sends only presence.
  */
@@ -47,7 +47,7 @@ final class LocalComponentStream extends LocalStream {
     /** No program abandons a handshake that is answered within this time. */
     private static final Duration PROMPT_ANSWER_TIME = Duration.ofSeconds(1);
 
-    /** A longer wait for the cluster's first answer is an outage, and not just the slow start of a connector. */
+    /** A longer wait for the cluster's first answer is an outage, and not just the slow start of a connector. mu-conference waits 5 s. */
     private static final Duration OUTAGE_TIME = Duration.ofSeconds(4);
 
     /** An invitation ends when no node has repeated it for this long. The nodes apply the log at different times. */
@@ -193,6 +193,7 @@ final class LocalComponentStream extends LocalStream {
             raiseLimits();
             if (link == null) {
                 startLink(component, secret);
+                components.timers().after(OUTAGE_TIME, this::answerInOutage);
             } else {
                 cancelLoginTimeout();
                 answerHandshake();
@@ -226,21 +227,20 @@ final class LocalComponentStream extends LocalStream {
         phase = Phase.ANSWERED;
         write("<handshake/>");
         startMonitor(Objects.requireNonNull(domain), policy());
-        if (isInPool) {
-            checkProgramAtOnce();
-        }
-        if (mustReact) {
-            requireReaction();
+    }
+
+    private void answerInOutage() {
+        if (contactNanos == null && !hasEnded()) {
+            mustReact = !policy().hasIgnoredPings();
+            continueNegotiation();
         }
     }
 
     private void onContact() {
         if (contactNanos == null) {
             contactNanos = components.nanos();
-            mustReact = phase == Phase.AUTHENTICATED
-                    && hasElapsed(OUTAGE_TIME, handshakeNanos)
-                    && !policy().hasIgnoredPings();
-        } else if (phase != Phase.ANSWERED && hasElapsed(policy().startTimeout().multipliedBy(3), contactNanos)) {
+
+        } else if (invitation == null && hasElapsed(policy().startTimeout().multipliedBy(3), contactNanos)) {
             mustReact = false; // The active instance has had time to start twice, and to show its habit.
         }
     }
@@ -271,6 +271,12 @@ final class LocalComponentStream extends LocalStream {
         hasLease = true;
         onContact();
         continueNegotiation();
+        if (isInPool && phase == Phase.ANSWERED) {
+            checkProgramAtOnce();
+        }
+        if (mustReact) {
+            requireReaction();
+        }
         if (isAnswerLate && expectsReaction()) {
             invitation = invitation == null ? new Invitation(components.nanos()) : invitation;
             awaitReaction(invitation);
@@ -406,6 +412,11 @@ final class LocalComponentStream extends LocalStream {
 
     @Override
     boolean onStanza(Stanza stanza, boolean isPingAnswer) {
+        if (phase == Phase.ANSWERED) {
+            // The program has not abandoned its handshake.
+            mustReact = false;
+            isAnswerLate = false;
+        }
         onReaction();
         if (hasLease || phase != Phase.ANSWERED) {
             return true;

@@ -303,6 +303,16 @@ final class ConnectorServiceTest {
     }
 
     @Test
+    void aProgramThatConnectsInAnOutageIsAnsweredAndItsStanzasWait() throws Exception {
+        Socket program = handshake("127.0.0.1", "cb1");
+        Socket atNode = acceptAtNode();
+        readUntil(program, "<handshake/>");
+        write(program, "<message to='bob@example.com' id='early'/>");
+        write(atNode, HEADER + "id='1'><handshake lease='1'/>");
+        readUntil(atNode, "id='early'");
+    }
+
+    @Test
     void aProgramGetsOnlyConditionsOfRfc3920() throws Exception {
         Bridge bridge = connect("127.0.0.1", "cb1");
         write(bridge.program(), "<message></iq>");
