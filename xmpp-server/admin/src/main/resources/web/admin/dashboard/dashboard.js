@@ -191,7 +191,7 @@ function show(elements, data, edgeAllocations) {
   fillIfChanged(elements.drawing, [model, width], () => [drawCluster(model, width)]);
   fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
   fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
-  fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, isServing(data)], () => bridges(data));
+  fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, data.alarms.map(({type, about}) => [type, about]), isServing(data)], () => bridges(data));
   fillIfChanged(elements.incidents, data.incidents.map((each) => ({...each, durationMillis: summary(each)})), () => timeline(data.incidents));
   // Do not redraw the card while the user is typing in it.
   if (!elements.sessions.contains(document.activeElement)) {

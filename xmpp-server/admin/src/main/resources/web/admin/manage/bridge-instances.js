@@ -24,7 +24,7 @@ import {recordTable, rowAction} from './ui/table.js';
 /** @typedef {BridgeStatus & {drainsAsAWhole: boolean}} Row */
 
 const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', draining: 'care', drained: 'rest', disconnected: 'rest',
-  unresponsive: 'stop', unreachable: 'stop', waiting: 'care', refused: 'stop'});
+  unresponsive: 'stop', unreachable: 'stop', suspected: 'care', waiting: 'care', refused: 'stop'});
 
 /** @param {AbortSignal} signal */
 export function instanceList(signal) {
@@ -32,7 +32,7 @@ export function instanceList(signal) {
     signal, pollMillis: 5000, load,
     table: {label: t('instances'), actions, columns: [
       {name: t('address'), cell: ({address, draining, pool, outage}) => el('div', {}, identifier(address), pool && el('div', {class: 'detail'}, t('pool')),
-        draining && el('div', {}, badge('draining')), outage && el('div', {}, statusBadge('stop', t('bridge.no-new-calls'))))},
+        draining && el('div', {}, badge('draining')), outage && el('div', {}, statusBadge('stop', t('bridge.no-new-calls')), el('div', {class: 'detail'}, english(outage))))},
       {name: t('instances'), cell: ({address, instances}) => (instances.length
         ? el('div', {}, ...instances.map((each) => describe(address, each))) : statusBadge('rest', t('bridge.not-connected')))},
       {name: t('instances.backlog'), cell: (bridge) => formatNumber(bridge.backlog)},

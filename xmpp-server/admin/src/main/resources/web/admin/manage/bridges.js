@@ -82,7 +82,7 @@ async function load(request) {
 
 /** @param {Bridge} bridge */
 function state({connectedTo, refusal, outage}) {
-  if (outage && (connectedTo || !refusal)) return el('div', {}, statusBadge('stop', t('bridge.no-new-calls')), el('div', {class: 'detail'}, english(outage)));
+  if (outage && (connectedTo || !refusal)) return statusBadge('stop', t('bridge.no-new-calls'));
   if (connectedTo) return statusBadge('well', t('bridge.connected'));
   return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.not-connected'));
 }

@@ -138,10 +138,18 @@ public final class HandoverCensus {
         Seat seat = seatOf(participant);
         if (seat != null && seat.state != Seat.State.LEFT) {
             expected.put(participant, new Before(obstacleOf(participant.call, seat), seat.outcomeInstance));
-        } else if (seat == null && presenceOf(participant).anyMatch(address -> address.resource() != null)) {
+        } else if (seat == null
+                && !waitsForDirectSession(participant.call)
+                && presenceOf(participant).anyMatch(address -> address.resource() != null)) {
             // Presence for a bare JID, such as a gateway's contact, is usually no join.
             expected.put(participant, new Before(HandoverOutcome.UNRECORDED, BridgeInstances.NONE));
         }
+    }
+
+    /** Such a call ends on its instance instead of moving. */
+    private boolean waitsForDirectSession(Jid call) {
+        CallRecord record = records.get(call);
+        return record != null && !record.directSessions.isEmpty();
     }
 
     private @Nullable HandoverOutcome obstacleOf(Jid call, Seat seat) {

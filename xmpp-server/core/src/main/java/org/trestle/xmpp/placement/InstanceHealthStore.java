@@ -46,7 +46,7 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
     }
 
     /** The caller and the call are hashes. */
-    private record Failure(int caller, int call, Instant time) {}
+    private record Failure(int caller, int call, Instant time, boolean isRefusal) {}
 
     /** @param failures those since the latest success, newest first, of which no two have the same caller or call */
     private record Outcomes(boolean hasServed, List<Failure> failures) {
@@ -74,7 +74,8 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
                     boolean hasServed = in.readBoolean();
                     List<Failure> failures = new ArrayList<>();
                     for (int left = in.readUnsignedByte(); left > 0; left--) {
-                        failures.add(new Failure(in.readInt(), in.readInt(), Instant.ofEpochMilli(in.readLong())));
+                        failures.add(new Failure(
+                                in.readInt(), in.readInt(), Instant.ofEpochMilli(in.readLong()), in.readBoolean()));
                     }
                     failures.removeIf(each -> !isYoungerThan(RETENTION, each));
                     return new Outcomes(hasServed, failures);
@@ -94,6 +95,20 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
         });
     }
 
+    /**
+     * Returns whether a session has refused its latest new calls, and serves no other kind, whatever the other instances do. Silence does
+     * not count, because a waiting room is silent too.
+     */
+    public boolean refusesCalls(String session) {
+        List<CallKind> kinds = List.of(CallKind.JOIN, CallKind.JINGLE);
+        return kinds.stream().noneMatch(kind -> of(session, kind).equals(Outcomes.HEALTHY))
+                && kinds.stream()
+                        .anyMatch(kind -> of(session, kind).failures.stream()
+                                        .filter(Failure::isRefusal)
+                                        .count()
+                                >= kind.suspiciousFailures);
+    }
+
     /** Returns whether a session has just failed a call of this account. */
     public boolean hasFailed(String session, Jid caller) {
         return Stream.of(CallKind.values())
@@ -105,8 +120,9 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
         return update(session, kind, before -> Outcomes.HEALTHY);
     }
 
-    public CompletionStage<?> recordFailure(String session, CallKind kind, Jid caller, Jid call) {
-        Failure failure = new Failure(hashOf(caller), hashOf(call), timers.now());
+    /** @param isRefusal whether the instance is known to have answered with an error */
+    public CompletionStage<?> recordFailure(String session, CallKind kind, Jid caller, Jid call, boolean isRefusal) {
+        Failure failure = new Failure(hashOf(caller), hashOf(call), timers.now(), isRefusal);
         return update(
                 session,
                 kind,
@@ -146,6 +162,7 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
                 out.writeInt(each.caller);
                 out.writeInt(each.call);
                 out.writeLong(each.time.toEpochMilli());
+                out.writeBoolean(each.isRefusal);
             }
         });
     }

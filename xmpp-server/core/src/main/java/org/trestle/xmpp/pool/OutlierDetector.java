@@ -165,7 +165,7 @@ public final class OutlierDetector implements AutoCloseable {
         };
         CompletionStage<?> counted = isStranger
                 ? CompletableFuture.completedFuture(null)
-                : count(instance, attempt.kind, attempt.caller, attempt.call);
+                : count(instance, attempt.kind, attempt.caller, attempt.call, !isSilence);
         return health.watch(counted.thenCompose(done -> {
             // A waiting room is silent too, so silence alone does not part an address from its state.
             boolean isCertain = !(isSilence || isStranger)
@@ -190,16 +190,16 @@ public final class OutlierDetector implements AutoCloseable {
         CompletionStage<?> served = pools.health().recordSuccess(session, CallKind.ADMISSION);
         return health.watch(served.thenCompose(done -> failed == null
                 ? CompletableFuture.completedFuture(null)
-                : count(failed, CallKind.ADMISSION, call, call)
+                : count(failed, CallKind.ADMISSION, call, call, false)
                         .thenCompose(counted ->
                                 pools.homes().updateIfOn(call, failed.name(), home -> home.failedOn(failed.name())))
                         .thenAccept(marked -> {})));
     }
 
-    private CompletionStage<?> count(PoolInstance instance, CallKind kind, Jid caller, Jid call) {
+    private CompletionStage<?> count(PoolInstance instance, CallKind kind, Jid caller, Jid call, boolean isRefusal) {
         boolean wasSuspected = isSuspected(instance);
         return pools.health()
-                .recordFailure(instance.session(), kind, caller, call)
+                .recordFailure(instance.session(), kind, caller, call, isRefusal)
                 .thenRun(() -> {
                     if (!wasSuspected && isSuspected(instance)) {
                         LOG.warn(

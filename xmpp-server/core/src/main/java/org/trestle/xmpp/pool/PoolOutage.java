@@ -10,7 +10,8 @@ import org.trestle.xmpp.placement.Pools;
 public enum PoolOutage {
     NO_INSTANCE("no instance is connected"),
     ALL_DRAINED("every connected instance is drained"),
-    NONE_READY("every instance that is not drained is starting, unresponsive or unreachable");
+    NONE_READY("every instance that is not drained is starting, unresponsive or unreachable"),
+    ALL_REFUSING("the program of every available instance has refused its latest new calls");
 
     private final String reason;
 
@@ -30,6 +31,13 @@ public enum PoolOutage {
         if (chosen == null) {
             return instances.isEmpty() ? NO_INSTANCE : ALL_DRAINED;
         }
-        return chosen.isReady() ? null : NONE_READY;
+        if (!chosen.isReady()) {
+            return NONE_READY;
+        }
+        return instances.stream()
+                        .filter(PoolInstance::acceptsCalls)
+                        .allMatch(each -> pools.health().refusesCalls(each.session()))
+                ? ALL_REFUSING
+                : null;
     }
 }

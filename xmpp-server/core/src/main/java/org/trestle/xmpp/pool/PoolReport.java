@@ -32,6 +32,8 @@ public record PoolReport(
     public enum State {
         ACTIVE,
         STARTING,
+        /** New calls avoid the instance, because it has failed some that the others serve. */
+        SUSPECTED,
         DRAINING,
         /** The instance is draining, and has no call left. */
         DRAINED,
@@ -83,6 +85,9 @@ public record PoolReport(
         }
         if (!pools.works(domain, holder)) {
             return State.STARTING;
+        }
+        if (drain == Drain.NONE && pools.health().isSuspected(holder.session(), pools.instances(domain))) {
+            return State.SUSPECTED;
         }
         return drain == Drain.NONE ? State.ACTIVE : calls > 0 ? State.DRAINING : State.DRAINED;
     }

@@ -1,6 +1,7 @@
 package org.trestle.feature.connector;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
@@ -20,7 +21,10 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.ConnectorNoteStore;
+import org.trestle.xmpp.placement.InstanceHealthStore;
+import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.pool.PoolOutage;
+import org.trestle.xmpp.pool.PoolReport;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** A problem of a bridge's instances is reported for as long as it lasts. */
@@ -47,6 +51,21 @@ final class BridgeProblemsTest extends CallProgramsFixture {
         assertActive(outages, PoolOutage.ALL_DRAINED.reason());
         drain("a", BridgeDrains.Drain.NONE);
         assertEquals(List.of(), outages.now());
+    }
+
+    @Test
+    void aSuspectedInstanceIsNotShownAsActive() throws Exception {
+        makePool();
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        start("b", FakeCallProgram.Kind.SIMPLE);
+        List<PoolInstance> pool = pools.instances(BRIDGE);
+        TestCluster.await(pools.health()
+                .recordFailure(pool.get(0).session(), InstanceHealthStore.CallKind.ADMISSION, CALL, CALL, false));
+        TestCluster.await(pools.health().recordSuccess(pool.get(1).session(), InstanceHealthStore.CallKind.ADMISSION));
+        assertEquals(
+                List.of(PoolReport.State.SUSPECTED, PoolReport.State.ACTIVE),
+                PoolReport.of(pools, BRIDGE).stream().map(PoolReport::state).toList());
+        assertNull(PoolOutage.of(pools, BRIDGE));
     }
 
     @ParameterizedTest

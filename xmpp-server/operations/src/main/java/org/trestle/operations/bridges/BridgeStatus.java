@@ -81,7 +81,10 @@ public record BridgeStatus(
             Instant since = holder != null && report.state() == PoolReport.State.ACTIVE
                     ? holder.since().truncatedTo(ChronoUnit.SECONDS)
                     : null;
-            return new Instance(report.name(), host, report.state().label(), since, report, lastingBacklog, null);
+            String reason = report.state() == PoolReport.State.SUSPECTED
+                    ? "it has failed its latest new calls, so they go to the others; check the log of its program"
+                    : null;
+            return new Instance(report.name(), host, report.state().label(), since, report, lastingBacklog, reason);
         }
 
         boolean isDraining() {
