@@ -3,6 +3,7 @@ package org.trestle.deploy.simulation.workload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,9 @@ public final class PoolWorkload {
 
         /** The times of the messages that have neither a reflection nor an error, by ID. */
         private final Map<String, Long> unanswered = new LinkedHashMap<>();
+
+        /** The messages that were unanswered when a failure was over. A slow program may still answer each of them once. */
+        private final Set<String> overdue = new HashSet<>();
 
         private String confirmedBy = "";
         private String removal = "";
@@ -332,7 +336,7 @@ public final class PoolWorkload {
         if (!stream.isEmpty() && !stream.equals(stay.confirmedBy) && isFormerOwner(stream, stay)) {
             world.fail("FenceRule: " + stay + " has heard " + stream + " after " + stay.confirmedBy);
         }
-        if (!message.id().startsWith("message.")) {
+        if (!message.id().startsWith("message.") || stay.overdue.remove(message.id())) {
             return;
         }
         boolean isOldest = stay.unanswered.keySet().stream().limit(1).anyMatch(message.id()::equals);
@@ -409,6 +413,7 @@ public final class PoolWorkload {
             }
         }
         for (Stay stay : present()) {
+            stay.overdue.addAll(stay.unanswered.keySet());
             stay.unanswered.clear();
             stay.speakers.retainAll(List.of(stay.confirmedBy));
         }
