@@ -149,6 +149,7 @@ public final class BridgeHandover implements AutoCloseable {
                 endpoints,
                 (connection, departure) -> routing().write(connection, departure));
         subscriptions = List.of(
+                cluster.onServing(recorder::onServingChanged),
                 leases.onEnded(this::onLeaseEnded),
                 leases.onChanged(this::onLeaseChanged),
                 pools.placements().onChanged((call, placement) -> onPlaced(placement)),

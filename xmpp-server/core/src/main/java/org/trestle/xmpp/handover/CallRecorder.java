@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
@@ -46,6 +47,15 @@ public final class CallRecorder {
         this.instances = instances;
         this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
         this.directSessions = new DirectSessionRecorder(records, instances, timers);
+    }
+
+    void onServingChanged(boolean isServing) {
+        directSessions.onServingChanged();
+    }
+
+    /** See {@link DirectSessionRecorder#watchService}. */
+    public BooleanSupplier watchService() {
+        return directSessions.watchService();
     }
 
     /** Notes a stanza that an endpoint has accepted for its peer. */

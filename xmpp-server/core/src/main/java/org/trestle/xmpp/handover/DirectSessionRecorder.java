@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
@@ -27,12 +29,26 @@ final class DirectSessionRecorder {
     private final BridgeInstances instances;
     private final Timers timers;
     private final KeyedRateLimiter additions;
+    private final AtomicInteger interruptions = new AtomicInteger();
 
     DirectSessionRecorder(CallRecordStore records, BridgeInstances instances, Timers timers) {
         this.records = records;
         this.instances = instances;
         this.timers = timers;
         this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
+    }
+
+    void onServingChanged() {
+        interruptions.incrementAndGet();
+    }
+
+    /**
+     * Returns a test of whether this node has served ever since. If not, the peers have sent their stanzas again through another node,
+     * and a late record could bring back a session that has ended there.
+     */
+    BooleanSupplier watchService() {
+        int before = interruptions.get();
+        return () -> interruptions.get() == before;
     }
 
     /** Notes a stanza in either direction between an instance's address and a peer. Returns the commit, if there is one. */
@@ -106,7 +122,12 @@ final class DirectSessionRecorder {
             return null;
         }
         DirectSession fresh = new DirectSession(peer, sid, address, id, instances.idAt(call, session), isLocal, now);
-        return records.update(call, record -> record.onDirectSession(fresh));
+        BooleanSupplier isCurrent = watchService();
+        return records.update(call, record -> {
+            if (isCurrent.getAsBoolean()) {
+                record.onDirectSession(fresh);
+            }
+        });
     }
 
     /** Renews or ends the matching sessions of a peer. */

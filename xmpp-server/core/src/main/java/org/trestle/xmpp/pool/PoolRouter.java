@@ -3,6 +3,7 @@ package org.trestle.xmpp.pool;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
@@ -257,11 +258,16 @@ public final class PoolRouter {
         if (AddressUse.of(stanza) != AddressUse.JINGLE_INITIATION) {
             return claim == null && isNext ? handover.recorder().recordResult(stanza, session) : claim;
         }
-        return claim == null
-                ? recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session)
-                : claim.thenCompose(claimed -> Objects.requireNonNullElse(
-                        recordInitiation(stanza, from, Objects.requireNonNull(stanza.to()), session),
-                        CompletableFuture.completedFuture(null)));
+        Jid peer = Objects.requireNonNull(stanza.to());
+        if (claim == null) {
+            return recordInitiation(stanza, from, peer, session);
+        }
+        BooleanSupplier isCurrent = handover.recorder().watchService();
+        return claim.thenCompose(claimed -> {
+            CompletionStage<Void> recorded =
+                    isCurrent.getAsBoolean() ? recordInitiation(stanza, from, peer, session) : null;
+            return recorded == null ? CompletableFuture.completedFuture(null) : recorded;
+        });
     }
 
     private @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {
