@@ -47,6 +47,7 @@ async function drainInstances() {
   await picture("pool-drain");
   await force();
   await page.getByText("every connected instance is drained").waitFor();
+  await page.getByText("no new calls", { exact: true }).nth(1).waitFor(); // Each table refreshes on its own.
   await picture("pool-outage");
   await page.goto(`${address}#/`);
   await page.getByRole("heading", { level: 1, name: "Call bridges" }).waitFor({ state: "detached" });
