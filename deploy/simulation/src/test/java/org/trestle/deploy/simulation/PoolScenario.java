@@ -42,6 +42,7 @@ final class PoolScenario {
     /** No instance is replaced in a node's first 15 s of service. */
     private static final Duration CALM = Duration.ofSeconds(16);
 
+    private static final Duration COMMIT_TIME = Duration.ofMillis(250);
     private static final Duration EXIT_TIME = Duration.ofSeconds(3);
     private static final Duration LOSS_TIME = Duration.ofSeconds(12);
     private static final Duration HANG_TIME = Duration.ofSeconds(22);
@@ -242,7 +243,10 @@ final class PoolScenario {
         workload.letUsersComeAndGo(false);
         victim.setFailed();
         workload.limitDelay(areNodesHealthy && isFast() ? Duration.ofMillis(500) : null);
-        List<PoolWorkload.Stay> stays = staysOn(victim);
+        // A confirmation is lost if the instance and its node fail before it is committed. That user must join again.
+        List<PoolWorkload.Stay> stays = staysOn(victim).stream()
+                .filter(each -> areNodesHealthy || world.nanos() - each.confirmedNanos() > COMMIT_TIME.toNanos())
+                .toList();
         String stream = victim.stream();
         fault.run();
         if (limit != null && isFast()) {

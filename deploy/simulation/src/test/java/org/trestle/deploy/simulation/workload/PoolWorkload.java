@@ -48,6 +48,7 @@ public final class PoolWorkload {
         private final Set<String> overdue = new HashSet<>();
 
         private String confirmedBy = "";
+        private long confirmedNanos;
         private String removal = "";
         private boolean isLeaving;
 
@@ -60,6 +61,10 @@ public final class PoolWorkload {
         /** Returns the stream that has last confirmed the join, or an empty string. */
         public String confirmedBy() {
             return confirmedBy;
+        }
+
+        public long confirmedNanos() {
+            return confirmedNanos;
         }
 
         /** Returns the presence with which the user was removed, or an empty string. */
@@ -319,6 +324,7 @@ public final class PoolWorkload {
         boolean isOwn = stanza.from().equals(seats.get(stay));
         if (stanza instanceof Presence presence && isOwn && presence.type() == Presence.Type.AVAILABLE) {
             stay.confirmedBy = stream;
+            stay.confirmedNanos = world.nanos();
             stay.speakers.remove(stream);
             stay.speakers.add(stream);
         } else if (stanza instanceof Presence && isOwn && stay.removal.isEmpty()) {
