@@ -454,6 +454,11 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
         order().awaitFirst(context.replication().claimOwedStanzas(this));
     }
 
+    /** Returns whether this event loop's queues may still lack such stanzas. */
+    public final boolean isClaimingOwedStanzas() {
+        return order().isClaiming();
+    }
+
     /** Called on any thread, before the caller of {@link #commit} learns of a failure. */
     protected void onCommitFailed() {}
 

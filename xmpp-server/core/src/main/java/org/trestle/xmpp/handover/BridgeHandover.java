@@ -81,6 +81,9 @@ public final class BridgeHandover implements AutoCloseable {
         /** Returns whether a session's departure from a call waits in a queue. Runs on the session's event loop. */
         boolean queuesDeparture(UserSession session, Jid call);
 
+        /** Returns whether a queue may still send a session's available presence to a call. Runs on the session's event loop. */
+        boolean hasJoinInFlight(UserSession session, Jid call);
+
         /** Like {@link #sendFirst}, for an allowed join of the session with this ID, on any node. */
         void sendJoin(ComponentConnectionEntry connection, Presence join, String session);
 
@@ -167,11 +170,16 @@ public final class BridgeHandover implements AutoCloseable {
         timers.after(CallRecordCleaner.INTERVAL, this::clean);
     }
 
-    /** A join that follows a queued departure is queued too. Repeating it would let it overtake that departure. */
+    /**
+     * A join that follows a queued departure is queued too. Repeating it would let it overtake that departure. An unanswered join that is
+     * still in flight reaches the successor by itself.
+     */
     private boolean mayRepeat(Stanza join, UserSession sender) {
-        return !routing()
-                        .queuesDeparture(
-                                sender, Objects.requireNonNull(join.to()).bare())
+        Jid call = Objects.requireNonNull(join.to()).bare();
+        Seat seat = records.findSeat(call, sender.address());
+        boolean isUnanswered = seat != null && seat.state == Seat.State.JOINING;
+        return !routing().queuesDeparture(sender, call)
+                && !(isUnanswered && routing().hasJoinInFlight(sender, call))
                 && routing().isAllowed(join, sender);
     }
 

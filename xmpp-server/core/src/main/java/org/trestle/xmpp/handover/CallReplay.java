@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -367,11 +368,32 @@ final class CallReplay {
         if (waiting.isEmpty() || !hasPassed(openNanos, CORRECTION_TIMEOUT)) {
             return CompletableFuture.completedFuture(null);
         }
+        List<Binding> sessions = waiting.stream()
+                .flatMap(seat -> Stream.ofNullable(services.instances().bindingOf(seat.user)))
+                .toList();
+        return services.joins()
+                .fetch(call, sessions)
+                .thenCompose(joins -> dismiss(waiting.stream()
+                        .filter(seat -> takeover.hasTimedOut() || hasNothingInFlight(seat, joins))
+                        .toList()));
+    }
+
+    /** A user whose join is still in flight would enter the call after its dismissal. */
+    private boolean hasNothingInFlight(Seat seat, Map<String, Presence> joins) {
+        Binding session = services.instances().bindingOf(seat.user);
+        Presence join = session == null ? null : joins.get(session.session());
+        return session == null || (join != null && join.type() == Presence.Type.AVAILABLE);
+    }
+
+    private CompletableFuture<Void> dismiss(List<Seat> waiting) {
         waiting.forEach(seat -> services.routing()
                 .route(Presence.of(Presence.Type.ERROR, seat.address, seat.user, JOIN_AGAIN.element())));
-        return update(current -> current.seats().stream()
-                .filter(this::isWaitingElsewhere)
-                .forEach(seat -> current.onDeparture(seat.user)));
+        return waiting.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : update(current -> waiting.stream()
+                        .flatMap(seat -> Stream.ofNullable(current.seat(seat.user)))
+                        .filter(this::isWaitingElsewhere)
+                        .forEach(seat -> current.onDeparture(seat.user)));
     }
 
     private boolean hasPassed(long sinceNanos, Duration time) {

@@ -112,7 +112,7 @@ final class JoinFetcher {
     }
 
     private Optional<Presence> joinOf(ClientSession session, Jid call) {
-        if (session.isClosed() || session.isSuperseded() || session.isRestoring()) {
+        if (session.isClosed() || session.isSuperseded() || session.isRestoring() || session.isClaimingOwedStanzas()) {
             return Optional.empty();
         }
         Presence join = joins.joinOf(session, call);

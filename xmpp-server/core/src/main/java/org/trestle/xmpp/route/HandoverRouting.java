@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route;
 
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
@@ -43,11 +44,18 @@ record HandoverRouting(
 
     @Override
     public boolean queuesDeparture(UserSession session, Jid call) {
-        return components.queues(
-                session.id(),
-                stanza -> stanza instanceof Presence presence
-                        && presence.type() == Presence.Type.UNAVAILABLE
-                        && call.equals(Envelope.recipient(stanza).bare()));
+        return components.queues(session.id(), presenceFor(call, Presence.Type.UNAVAILABLE));
+    }
+
+    @Override
+    public boolean hasJoinInFlight(UserSession session, Jid call) {
+        return components.hasUnconfirmed(session.id(), presenceFor(call, Presence.Type.AVAILABLE));
+    }
+
+    private static Predicate<Stanza> presenceFor(Jid call, Presence.Type type) {
+        return stanza -> stanza instanceof Presence presence
+                && presence.type() == type
+                && call.equals(Envelope.recipient(stanza).bare());
     }
 
     @Override

@@ -82,6 +82,40 @@ final class CallRestorationTest extends BridgeHandoverFixture {
     }
 
     @Test
+    void aUserWhoseJoinIsStillInFlightIsNotToldToJoinAgain() throws Exception {
+        meet(Kind.SIMPLE, "ann", "ben");
+        leave("ben");
+        isReading = false;
+        join("ben");
+        bridge.inbox.clear();
+        cluster.node(2).dropsFrames = frame -> true;
+        switchTo("b", newProgram());
+        pass(6);
+
+        assertEquals(List.of("ann"), program.joins);
+        assertTrue(received(user("ben")).stream().noneMatch(Stanza::isError));
+    }
+
+    /** Until then, the new node cannot know that the user has left in between. */
+    @Test
+    void aJoinIsNotRepeatedBeforeItsSessionHasClaimedItsOwedStanzas() throws Exception {
+        meet(Kind.SIMPLE, "ann");
+        String stream = user("ann").enable(true, 300);
+        release();
+        leave("ann");
+        join("ann");
+        user("ann").safe();
+        pass(1);
+        cluster.nodes.forEach(node -> node.answers.remove("custody-claim"));
+        Peer resumed = new Peer(cluster.loop(), user("ann").jid);
+        assertInstanceOf(ResumeResult.Resumed.class, user("ann").resume(cluster.node(2), resumed, stream, 0));
+        users.put("ann", resumed);
+        start("b", newProgram());
+
+        assertEquals(List.of(), program.joins);
+    }
+
+    @Test
     void aParticipantWhomTheSuccessorKeepsWaitingIsRemovedWithTheReason() throws Exception {
         meet(Kind.WAITING_ROOM, "ann");
         program.invited.add("ben");

@@ -307,6 +307,11 @@ public final class SenderStanzaSequencer {
         }
     }
 
+    /** Returns whether a stage of {@link #awaitFirst} has yet to complete. */
+    public boolean isClaiming() {
+        return unfinishedClaims > 0;
+    }
+
     /** Returns the position of the stanza being handled if it had to wait, and otherwise null. */
     public @Nullable StreamPosition deferredPosition() {
         return current == null ? null : current.position;

@@ -396,6 +396,15 @@ final class ComponentQueue {
                                 each.envelope.session().equals(session) && matches.test(each.envelope.stanza()));
     }
 
+    /** Like {@link #hasUnsent}, but includes the stanzas that would be sent again if their connection ended. */
+    boolean hasUnconfirmed(String session, Predicate<Stanza> matches) {
+        removeConfirmed();
+        return hasUnsent(session, matches)
+                || unconfirmed.stream()
+                        .anyMatch(each ->
+                                each.envelope.session().equals(session) && matches.test(each.envelope.stanza()));
+    }
+
     /** Passes on the sender of each queued stanza. */
     void forEachSender(Consumer<String> consumer) {
         unconfirmed.forEach(each -> consumer.accept(each.envelope.session()));

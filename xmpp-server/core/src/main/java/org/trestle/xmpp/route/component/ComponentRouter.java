@@ -109,10 +109,19 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     /** Returns whether a matching stanza of a session has yet to be sent. Must be called on that session's event loop. */
     public boolean queues(String session, Predicate<Stanza> matches) {
+        return anyQueue(session, queue -> queue.hasUnsent(session, matches));
+    }
+
+    /** Like {@link #queues}, but includes the stanzas that were sent and are not confirmed. */
+    public boolean hasUnconfirmed(String session, Predicate<Stanza> matches) {
+        return anyQueue(session, queue -> queue.hasUnconfirmed(session, matches));
+    }
+
+    private boolean anyQueue(String session, Predicate<ComponentQueue> matches) {
         return queues.entrySet().stream()
                 .filter(ofLoop -> ofLoop.getKey().inEventLoop())
                 .flatMap(ofLoop -> ofLoop.getValue().ofSender(session))
-                .anyMatch(queue -> queue.hasUnsent(session, matches));
+                .anyMatch(matches);
     }
 
     @Override
