@@ -296,10 +296,12 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     /** Together, the senders exceed the connection's queue before those of their own nodes. */
-    @Test
-    void theNextConnectionGetsNoStanzaThatTheFormerOneHasReturned() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNextConnectionGetsNoStanzaThatTheFormerOneHasReturned(boolean losesSendersNode) throws Exception {
         gateway.blockWrites();
         List<Peer> senders = List.of(anonymous(0), anonymous(1), anonymous(2));
+        senders.get(0).enable(false, 0);
         Set<String> accepted = new HashSet<>();
         int returnedByConnection = 0;
         for (int i = 0; i < 120; i++) {
@@ -318,6 +320,11 @@ final class CustodyTest extends SmallMemoryCluster {
             }
         }
         assertTrue(returnedByConnection > 0);
+        if (losesSendersNode) {
+            senders.get(0).safe();
+            passMillis(500);
+            lose(0);
+        }
         gateway.breakConnection();
         gateway = track(cluster.node(1).component("cb1"));
         cluster.settle();

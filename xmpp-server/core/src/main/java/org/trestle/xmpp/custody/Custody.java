@@ -223,7 +223,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
                     envelope.session(),
                     envelope.sequenceNumber(),
                     stanza.session(),
-                    false));
+                    stanza.isRefused()));
         }
     }
 

@@ -43,6 +43,7 @@ final class WaitingStanza implements QueueTicket {
     private List<EventExecutor> otherLoops = List.of();
     private volatile boolean isOwed;
     private volatile boolean isShared;
+    private volatile boolean isRefused;
     private volatile boolean isAbandoned;
 
     /**
@@ -167,6 +168,16 @@ final class WaitingStanza implements QueueTicket {
             keeper().onSharedConfirmed();
         }
         release();
+    }
+
+    @Override
+    public void markRefused() {
+        isRefused = true;
+        keeper().whenRefusable(this, () -> {});
+    }
+
+    boolean isRefused() {
+        return isRefused;
     }
 
     private Keeper keeper() {

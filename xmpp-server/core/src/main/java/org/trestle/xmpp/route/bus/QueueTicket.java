@@ -22,6 +22,9 @@ public interface QueueTicket {
         release();
     }
 
+    /** Records that the recipient's node has returned the stanza, so that a node which gets a copy only repeats the error. */
+    default void markRefused() {}
+
     /** Removes a holder that gives up on the stanza. {@code bounce} gets the error when it may be sent, at once or on {@code loop}. */
     default void refuse(StanzaError error, Executor loop, Consumer<StanzaError> bounce) {
         bounce.accept(error);

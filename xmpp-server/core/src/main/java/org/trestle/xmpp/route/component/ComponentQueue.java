@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -341,7 +342,10 @@ final class ComponentQueue {
         Transfer current = transfer;
         if (current == null || !isTransferTo(connection)) {
             endTransfer();
-            current = services.transfers.begin(connection, () -> ComponentRouter.execute(loop, this::advance));
+            current = services.transfers.begin(
+                    connection,
+                    () -> ComponentRouter.execute(loop, this::advance),
+                    (of, number) -> ComponentRouter.execute(loop, () -> onRefusal(of, number)));
             transfer = current;
         }
         // A connection on this event loop may confirm the stanza before the call returns.
@@ -354,6 +358,17 @@ final class ComponentQueue {
         next.wasSent = true;
         removeConfirmed();
         return true;
+    }
+
+    private void onRefusal(Transfer of, int number) {
+        Iterator<Entry> newestFirst = unconfirmed.descendingIterator();
+        for (int later = of.sentAfter(number); of.equals(transfer) && later >= 0 && newestFirst.hasNext(); later--) {
+            Entry entry = newestFirst.next();
+            if (later == 0) {
+                entry.wasRefused = true;
+                entry.ticket.markRefused();
+            }
+        }
     }
 
     private void removeConfirmed() {
@@ -373,12 +388,11 @@ final class ComponentQueue {
 
     /** Makes the unconfirmed stanzas the next ones to be sent. */
     private void rewind() {
+        endTransfer();
         while (!unconfirmed.isEmpty()) {
-            unconfirmed.getLast().wasRefused = transfer != null && transfer.isRefused(unconfirmed.size());
             waitingSenders.add(unconfirmed.getLast().envelope.session());
             unsent.addFirst(unconfirmed.removeLast());
         }
-        endTransfer();
     }
 
     private void endTransfer() {

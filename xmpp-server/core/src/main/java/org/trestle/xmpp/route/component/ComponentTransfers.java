@@ -2,11 +2,11 @@ package org.trestle.xmpp.route.component;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ObjIntConsumer;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.xmpp.route.bus.DeliveryReceipt;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -23,21 +23,25 @@ final class ComponentTransfers {
         private final int recovery;
         private final ComponentConnectionEntry to;
         private final Runnable onReceipt;
+        private final ObjIntConsumer<Transfer> onRefusal;
         private final AtomicBoolean isAwaited = new AtomicBoolean();
         private final AtomicInteger confirmed = new AtomicInteger();
-
-        /** The numbers of the unconfirmed stanzas that the connection's node has returned. */
-        private final Set<Integer> refused = ConcurrentHashMap.newKeySet();
 
         // These counts are confined to the queue's event loop.
         private int sent;
         private int removed;
 
-        private Transfer(long id, int recovery, ComponentConnectionEntry to, Runnable onReceipt) {
+        private Transfer(
+                long id,
+                int recovery,
+                ComponentConnectionEntry to,
+                Runnable onReceipt,
+                ObjIntConsumer<Transfer> onRefusal) {
             this.id = id;
             this.recovery = recovery;
             this.to = to;
             this.onReceipt = onReceipt;
+            this.onRefusal = onRefusal;
         }
 
         ComponentConnectionEntry to() {
@@ -48,21 +52,16 @@ final class ComponentTransfers {
         boolean removeReceipt() {
             boolean hasReceipt = confirmed.get() - removed > 0;
             removed += hasReceipt ? 1 : 0;
-            if (hasReceipt && !refused.isEmpty()) {
-                refused.remove(removed);
-            }
             return hasReceipt;
         }
 
-        /** @param position that of a stanza among the unconfirmed ones, starting at 1 */
-        boolean isRefused(int position) {
-            return refused.contains(removed + position);
+        /** Returns how many stanzas were sent after the one with this number. */
+        int sentAfter(int number) {
+            return sent - number;
         }
 
         private void refuse(int number) {
-            if (number - confirmed.get() > 0) {
-                refused.add(number);
-            }
+            onRefusal.accept(this, number);
         }
 
         void reportNextReceipt() {
@@ -108,10 +107,13 @@ final class ComponentTransfers {
         this.delivery = delivery;
     }
 
-    /** @param onReceipt runs on any thread after {@link Transfer#reportNextReceipt} */
-    Transfer begin(ComponentConnectionEntry to, Runnable onReceipt) {
+    /**
+     * @param onReceipt runs on any thread after {@link Transfer#reportNextReceipt}
+     * @param onRefusal gets the number of each stanza that the connection's node has returned, on any thread
+     */
+    Transfer begin(ComponentConnectionEntry to, Runnable onReceipt, ObjIntConsumer<Transfer> onRefusal) {
         long id = (long) processId << Integer.SIZE | Integer.toUnsignedLong(lastTransferNumber.incrementAndGet());
-        Transfer transfer = new Transfer(id, recoveries.get(), to, onReceipt);
+        Transfer transfer = new Transfer(id, recoveries.get(), to, onReceipt, onRefusal);
         transfers.put(id, transfer);
         return transfer;
     }
