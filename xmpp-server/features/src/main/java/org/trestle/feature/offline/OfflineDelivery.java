@@ -71,10 +71,15 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /**
      * The interval between checks of whether a client with stream management (XEP-0198) has acknowledged its offline
-     * messages. Such a client is asked for an acknowledgement every second. The interval is short because the messages
-     * are deleted only at the next check, and would be delivered again if the node failed before then.
+     * messages. Such a client is asked for an acknowledgement every second.
      */
     private static final Duration MANAGED_CHECK_INTERVAL = Duration.ofMillis(1200);
+
+    /**
+     * The shorter interval during the {@link #READ_DELAY}, in which that acknowledgement is expected. The messages are deleted only at the
+     * next check, and would be delivered again if the node failed before then.
+     */
+    private static final Duration EARLY_CHECK_INTERVAL = Duration.ofMillis(100);
 
     /** The delay before sending again to a stream that is not writable. */
     private static final Duration BACKPRESSURE_DELAY = Duration.ofMillis(200);
@@ -355,12 +360,15 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             now.sent = Collections.unmodifiableSet(sent);
             now.since = timers.nanos();
             now.count = session.management().sent();
-            later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session));
+            later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session, now));
         }
     }
 
-    private static Duration pause(ClientSession session) {
-        return session.management().isEnabled() ? MANAGED_CHECK_INTERVAL : CHECK_INTERVAL;
+    private Duration pause(ClientSession session, SessionDelivery now) {
+        if (!session.management().isEnabled()) {
+            return CHECK_INTERVAL;
+        }
+        return timers.nanos() - now.since < READ_DELAY.toNanos() ? EARLY_CHECK_INTERVAL : MANAGED_CHECK_INTERVAL;
     }
 
     private void later(ClientSession session, String account, SessionDelivery now, Duration when) {
@@ -399,7 +407,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             FullJid jid = session.address();
             session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.pingId, PING), null);
         }
-        later(session, account, now, all ? pause(session) : BACKPRESSURE_DELAY);
+        later(session, account, now, all ? pause(session, now) : BACKPRESSURE_DELAY);
     }
 
     /**

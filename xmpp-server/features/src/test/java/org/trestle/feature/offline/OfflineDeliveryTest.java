@@ -155,6 +155,20 @@ final class OfflineDeliveryTest extends OfflineFixture {
         bob.expectNothing();
     }
 
+    /** A failure of the node before the deletion would repeat the message. */
+    @Test
+    void aPromptAcknowledgementDeletesTheMessagePromptly() throws Exception {
+        chats("one");
+        Peer bob = cluster.node(1).client("bob", "b");
+        bob.enable(true, 30);
+        bob.available(0).expectMessage("one");
+        bob.acknowledge(2);
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMillis(200));
+        cluster.settle();
+        assertEquals(0, stored());
+    }
+
     /** The client always has at least one unacknowledged stanza. */
     @Test
     void deliveryIsConfirmedDespiteContinuousTraffic() throws Exception {
