@@ -26,6 +26,8 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.placement.AddressHome;
+import org.trestle.xmpp.placement.AddressHomeStore;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacementStore;
 
@@ -55,6 +57,14 @@ final class FakePool {
         beginCall("review", "media1", List.of("carol"));
         beginCall("sales", "media2", List.of("dave", "erin"));
         cluster.tables().watch("callbridge-drains", (before, after) -> CompletableFuture.runAsync(this::moveCalls));
+    }
+
+    /** Leaves a persistent room and a temporary one without participants. */
+    void addEmptyRooms() {
+        for (AddressHome.Protection each : List.of(AddressHome.Protection.PERSISTENT, AddressHome.Protection.NONE)) {
+            AddressHome home = AddressHome.of(Jid.of(each + "@" + DOMAIN), "media1", 0, timers.now());
+            await(new AddressHomeStore(cluster.tables()).putIfIdle(home.afterCall("media1", each, 0, timers.now())));
+        }
     }
 
     /** Reports a lasting backlog for an instance. */

@@ -31,6 +31,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
+import org.trestle.xmpp.placement.AddressHome;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
 
@@ -129,11 +130,17 @@ public final class BridgePoolCommands implements Subsystem {
                 }
             }
         }
+        long persistentRooms = isPool ? 0 : ReadSet.untracked(() -> persistentRoomsAt(addressesOf(name)));
         Await.appliedEverywhere(cluster, callBridges.setPool(name, isPool));
         awaitLeases(name, isPool);
         if (!isPool) {
-            return Confirmation.of(
-                    "callbridge " + name + " has one active instance; any others connect again as its standbys");
+            String single = "callbridge " + name + " has one active instance; any others connect again as its standbys";
+            return persistentRooms == 0
+                    ? Confirmation.of(single)
+                    : Confirmation.of(
+                            single,
+                            "the cluster no longer restores its persistent rooms (" + persistentRooms
+                                    + "); copy them into the storage of every instance, or they lose their passwords and bans");
         }
         String shared = "the instances of callbridge " + name + " share its calls";
         return callBridges.hasHandover(name)
@@ -142,6 +149,13 @@ public final class BridgePoolCommands implements Subsystem {
                         shared,
                         "the calls of a failed instance end, unless you run \"xmpp callbridge handover " + name
                                 + " on\"");
+    }
+
+    private long persistentRoomsAt(List<String> addresses) {
+        return pools.homes().all().stream()
+                .filter(home -> home.protection() == AddressHome.Protection.PERSISTENT
+                        && addresses.contains(home.address().domain()))
+                .count();
     }
 
     private void requireConnectors(String address) throws ConsoleException {
