@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.openssl.jcajce.JceOpenSSLPKCS8EncryptorBuilder;
@@ -318,14 +319,7 @@ final class CertificateFilesTest {
     @Test
     void decryptsLocalKeyOntoTheNode() throws Exception {
         Issued issued = live("a", "example.com");
-        byte[] locked = PemText.write(new JcaPKCS8Generator(
-                        issued.key().getPrivate(),
-                        new JceOpenSSLPKCS8EncryptorBuilder(JcaPKCS8Generator.AES_256_CBC)
-                                .setProvider(new BouncyCastleProvider())
-                                .setPassword("sesame".toCharArray())
-                                .build())
-                .generate());
-        write("privkey.pem", locked);
+        write("privkey.pem", PemText.write(lockedKey(issued)));
         write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
         fails("xmpp certs privkey.pem a/fullchain.pem root.crt");
         assertTrue(shown.toString().contains("unlock it first: trestle pki unlock privkey.pem"), shown.toString());
@@ -338,14 +332,7 @@ final class CertificateFilesTest {
     void unpacksPkcs12File() throws Exception {
         TestCa lower = root.intermediate("Lower");
         Issued issued = lower.issue(new CertificateSpec("CN=a", "example.com"));
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        store.setKeyEntry("a", issued.key().getPrivate(), "sesame".toCharArray(), new Certificate[] {
-            issued.certificate(), lower.certificate(), root.certificate()
-        });
-        try (var out = Files.newOutputStream(folder.resolve("server.pfx"))) {
-            store.store(out, "sesame".toCharArray());
-        }
+        writePkcs12(issued, lower.certificate(), root.certificate());
         write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
         write("wrong", "barley\n".getBytes(StandardCharsets.UTF_8));
         fails("xmpp certs server.pfx");
@@ -361,11 +348,107 @@ final class CertificateFilesTest {
         succeeds("xmpp certs server.key server.crt");
         succeeds("xmpp certs server.pfx server.pfx");
         succeeds("xmpp certs server.pfx");
-        assertTrue(shown.toString().contains("using server.crt, which was unpacked earlier"), shown.toString());
+        assertArrayEquals(
+                node.files().read("server.crt"), installed(node.state().certificate()));
         node.files().store("server.key", PemText.write(TestCa.ec("secp256r1").getPrivate()));
         byte[] other = node.files().read("server.key");
         succeeds("pki unlock server.pfx --password-file password");
         assertArrayEquals(other, node.files().read("server.key.1"), "another key of that name is kept");
+    }
+
+    @Test
+    void aRenewedPkcs12FileMustBeUnlockedAgain() throws Exception {
+        write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
+        Issued unrelated = root.issue(new CertificateSpec("CN=a", "example.com"));
+        write("server.key", unrelated.keyPem());
+        write("server.crt", PemText.write(unrelated.holder(), root.certificate()));
+        succeeds("xmpp certs server.key server.crt");
+        for (int year = 0; year < 2; year++) {
+            Issued renewed = root.issue(new CertificateSpec("CN=a", "example.com"));
+            writePkcs12(renewed, root.certificate());
+            failsWith("xmpp certs server.pfx", "unlock it first");
+            failsWith("xmpp certs server.pfx server.pfx", "unlock it first");
+            succeeds("pki unlock server.pfx --password-file password");
+            succeeds("xmpp certs server.pfx");
+            assertEquals(renewed.holder(), installedLeaf());
+        }
+    }
+
+    @Test
+    void oneFileMayHoldAnEncryptedKeyAndItsChain() throws Exception {
+        write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
+        for (String name : List.of("local.pem", "local.pem", "uploaded.pem")) {
+            Issued issued = root.issue(new CertificateSpec("CN=a", "example.com"));
+            byte[] both = PemText.write(issued.holder(), root.certificate(), lockedKey(issued));
+            if (name.equals("local.pem")) {
+                write(name, both);
+            } else {
+                node.files().store(name, both);
+            }
+            failsWith("xmpp certs " + name, "unlock it first");
+            succeeds("pki unlock " + name + " --password-file password");
+            succeeds("xmpp certs " + name);
+            assertEquals(issued.holder(), installedLeaf());
+        }
+        failsWith("xmpp certs local.pem root.crt", "does not belong to the certificate");
+    }
+
+    @Test
+    void aKeyThatAnEarlierReleaseUnlockedIsUsed() throws Exception {
+        Issued issued = live("a", "example.com");
+        write("privkey.pem", PemText.write(lockedKey(issued)));
+        node.files().store("privkey.pem", issued.keyPem());
+        succeeds("xmpp certs privkey.pem a/fullchain.pem root.crt");
+    }
+
+    @Test
+    void aPkcs12FileWithOnlyCertificatesGetsAdviceThatWorks() throws Exception {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setCertificateEntry("root", root.certificate());
+        try (var out = Files.newOutputStream(folder.resolve("ca.p12"))) {
+            store.store(out, "sesame".toCharArray());
+        }
+        write("password", "sesame\n".getBytes(StandardCharsets.UTF_8));
+        live("a", "example.com");
+        failsWith("xmpp certs a/privkey.pem a/fullchain.pem ca.p12", "openssl pkcs12 -in ca.p12 -nokeys");
+        failsWith("pki unlock ca.p12 --password-file password", "openssl pkcs12 -in ca.p12 -nokeys");
+    }
+
+    private static Object lockedKey(Issued issued) throws Exception {
+        return new JcaPKCS8Generator(
+                        issued.key().getPrivate(),
+                        new JceOpenSSLPKCS8EncryptorBuilder(JcaPKCS8Generator.AES_256_CBC)
+                                .setProvider(new BouncyCastleProvider())
+                                .setPassword("sesame".toCharArray())
+                                .build())
+                .generate();
+    }
+
+    private void writePkcs12(Issued issued, Certificate... issuers) throws Exception {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setKeyEntry(
+                "a",
+                issued.key().getPrivate(),
+                "sesame".toCharArray(),
+                Stream.concat(Stream.of(issued.certificate()), Stream.of(issuers))
+                        .toArray(Certificate[]::new));
+        try (var out = Files.newOutputStream(folder.resolve("server.pfx"))) {
+            store.store(out, "sesame".toCharArray());
+        }
+    }
+
+    private Object installedLeaf() throws Exception {
+        return new PkiFile("installed", installed(node.state().certificate()))
+                .certificates()
+                .get(0);
+    }
+
+    private void failsWith(String line, String text) throws IOException {
+        shown.setLength(0);
+        fails(line);
+        assertTrue(shown.toString().contains(text), shown.toString());
     }
 
     @Test

@@ -181,14 +181,17 @@ public final class PkiCommands implements Subsystem {
             unlocked = EncryptedKeys.unlock(file, password.toCharArray());
         }
         List<String> lines = new ArrayList<>();
-        keep(lines, "unlocked key file ", name, file, PemText.write(unlocked.key()));
+        // The copy may replace the file itself, so it keeps the certificates that accompany a PEM key.
+        List<Object> content = new ArrayList<>(List.of(unlocked.key()));
+        file.objects().stream().filter(X509CertificateHolder.class::isInstance).forEach(content::add);
+        keep(lines, "unlocked key file ", name, file, EncryptedKeys.copyOf(file, content));
         if (!unlocked.certificates().isEmpty()) {
             keep(
                     lines,
                     "its certificates ",
                     String.valueOf(EncryptedKeys.unlockedName(file, EncryptedKeys.CERTIFICATE)),
                     file,
-                    PemText.write(unlocked.certificates().toArray()));
+                    EncryptedKeys.copyOf(file, unlocked.certificates()));
         }
         return Confirmation.of(lines.toArray(String[]::new));
     }

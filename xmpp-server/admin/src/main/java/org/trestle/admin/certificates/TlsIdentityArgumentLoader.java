@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
-import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.net.ServerIdentity;
@@ -80,12 +79,7 @@ public final class TlsIdentityArgumentLoader {
                 requireKeyAndCertificate(found.get(0));
                 found.add(found.get(0));
             }
-            String given = found.get(1).name();
             ServerIdentity identity = identity(found);
-            if (!given.equals(found.get(1).name())) {
-                request.progress("using " + found.get(1).name() + ", which was unpacked earlier; if " + given
-                        + " has changed since, run \"pki unlock " + given + "\" and repeat this command");
-            }
             List<String> objections = validator.objections(identity, domain, Instant.now());
             if (!objections.isEmpty() && !request.has(FORCE)) {
                 throw new ConsoleException("clients would refuse " + identity.certificateFile() + ": "
@@ -102,29 +96,41 @@ public final class TlsIdentityArgumentLoader {
     }
 
     /**
-     * Builds the identity. For an encrypted file, it uses the copy that "pki unlock" stored on the node, if there is
-     * one.
+     * Builds the identity, with the copies that "pki unlock" stored on the node in place of encrypted files. The copy of a
+     * key needs no proof of its origin, because it must match the certificate.
      */
     private ServerIdentity identity(List<PkiFile> found) throws PkiException {
-        PkiFile locked = found.get(0);
-        found.set(0, unlocked(locked, EncryptedKeys.KEY));
-        found.set(1, unlocked(found.get(1), EncryptedKeys.CERTIFICATE));
+        PkiFile givenKey = found.get(0);
+        found.set(0, unlocked(givenKey, EncryptedKeys.KEY));
+        found.set(1, unpackedCertificates(found.get(1)));
         try {
             return TlsIdentityFileReader.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            // If the original key file is encrypted, the node has no usable decrypted copy of it. In that case key()
-            // throws an error that says so, which is more helpful than the one caught here.
-            locked.key();
+            if (!EncryptedKeys.isCopyOf(found.get(0), givenKey)) {
+                givenKey.key(); // For an encrypted key, this throws the more helpful advice to unlock it.
+            }
             throw unusable;
         }
     }
 
+    /** Only PKCS #12 encrypts certificates. A copy with the right name may come from the file that this one renews. */
+    private PkiFile unpackedCertificates(PkiFile given) throws PkiException {
+        if (!given.isPkcs12()) {
+            return given;
+        }
+        PkiFile copy = unlocked(given, EncryptedKeys.CERTIFICATE);
+        if (!EncryptedKeys.isCopyOf(copy, given)) {
+            throw given.lockedPkcs12();
+        }
+        return copy;
+    }
+
     private static void requireKeyAndCertificate(PkiFile only) throws PkiException {
-        List<Object> objects = only.objects();
-        if (objects.stream().anyMatch(PKCS12PfxPdu.class::isInstance)) {
+        if (only.isPkcs12()) {
             return;
         }
+        List<Object> objects = only.objects();
         boolean hasKey =
                 objects.stream().anyMatch(each -> each instanceof PrivateKeyInfo || EncryptedKeys.isEncrypted(each));
         if (!hasKey || objects.stream().noneMatch(X509CertificateHolder.class::isInstance)) {

@@ -1,7 +1,9 @@
 package org.trestle.runtime.pki;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -21,6 +23,7 @@ import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcePKCS12MacCalculatorBuilderProvider;
 import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 
 /**
  * Decrypts password-protected private keys: PKCS #8 (RFC 5958), the legacy OpenSSL format, and PKCS #12 (RFC 7292)
@@ -81,6 +84,22 @@ public final class EncryptedKeys {
         return null;
     }
 
+    /** Returns decrypted objects in PEM format, after a line that identifies their source (RFC 7468 section 5.2). */
+    public static byte[] copyOf(PkiFile source, List<?> objects) {
+        return (originLine(source) + new String(PemText.write(objects.toArray()), StandardCharsets.US_ASCII))
+                .getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Returns whether {@link #copyOf} created {@code copy} from a file with the content of {@code source}. */
+    public static boolean isCopyOf(PkiFile copy, PkiFile source) {
+        return new String(copy.bytes(), StandardCharsets.US_ASCII).startsWith(originLine(source));
+    }
+
+    private static String originLine(PkiFile source) {
+        return "Unlocked from the file with the SHA-256 digest "
+                + HexFormat.of().formatHex(Digests.sha256().digest(source.bytes())) + "\n";
+    }
+
     /** Decrypts the first encrypted key in a file. */
     public static Unlocked unlock(PkiFile file, char[] password) throws PkiException {
         for (Object object : file.objects()) {
@@ -102,7 +121,7 @@ public final class EncryptedKeys {
             if (object instanceof PKCS12PfxPdu pkcs12) {
                 try {
                     return unlock(file.name(), pkcs12, NO_PASSWORD);
-                } catch (PKCSException | PkiException | RuntimeException locked) {
+                } catch (PKCSException | RuntimeException locked) {
                     return null; // Decrypting with the wrong key can cause any kind of parse error.
                 }
             }
@@ -159,7 +178,9 @@ public final class EncryptedKeys {
             }
         }
         if (keys.isEmpty()) {
-            throw new PkiException(subject + " holds only certificates, no private key; export it again with its key");
+            throw new PkiException(
+                    subject + " holds only certificates, no private key; " + PkiFile.extractionAdvice(subject)
+                            + "; for a server's own certificate, export it again with its key");
         }
         return new Unlocked(keys.get(0), certificates);
     }

@@ -52,13 +52,28 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
                 return key;
             }
             if (object instanceof PKCS12PfxPdu) {
-                throw locked("is a PKCS #12 file (.pfx, .p12): a key with its certificates, locked with a password");
+                throw lockedPkcs12();
             }
             if (EncryptedKeys.isEncrypted(object)) {
                 throw locked("is locked with a password");
             }
         }
         throw new PkiException(name + " holds no private key" + instead(objects));
+    }
+
+    public boolean isPkcs12() throws PkiException {
+        return objects().stream().anyMatch(PKCS12PfxPdu.class::isInstance);
+    }
+
+    /** Returns the error for a PKCS #12 file that is needed with its key. */
+    public PkiException lockedPkcs12() {
+        return locked("is a PKCS #12 file (.pfx, .p12): a key with its certificates, locked with a password");
+    }
+
+    /** Returns the advice for a PKCS #12 file of which only the certificates are needed. */
+    static String extractionAdvice(String name) {
+        return "to use its certificates, give the file that \"openssl pkcs12 -in " + name
+                + " -nokeys -out certificates.pem\" creates";
     }
 
     private PkiException locked(String subject) {
@@ -71,7 +86,8 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
         List<X509CertificateHolder> certificates = new ArrayList<>();
         for (Object object : objects) {
             if (object instanceof PKCS12PfxPdu) {
-                throw locked("is a PKCS #12 file (.pfx, .p12): a key with its certificates, locked with a password");
+                throw new PkiException(name + " is a PKCS #12 file (.pfx, .p12), which is locked with a password; "
+                        + extractionAdvice(name));
             }
             if (object instanceof X509CertificateHolder certificate) {
                 certificates.add(certificate);
