@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.FullJid;
@@ -25,6 +26,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.credentials.TimeLimitedUsername;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.LongTermKey;
@@ -45,6 +47,13 @@ public final class TurnCredentialCommands {
 
     static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
     static final Duration MAX_LIFETIME = Duration.ofDays(30);
+
+    /** A number that is further from the current time may be a user's name, such as a telephone number. */
+    private static final Duration PLAUSIBLE_EXPIRY = Duration.ofDays(366);
+
+    private static final String NAMELESS_ADVICE =
+            "cannot be revoked one by one: run \"turn credentials rotate\", give their issuer the new key, and "
+                    + "retire the old one with \"turn credentials retire <epoch>\"";
 
     private record IssuedWithRealm(IssuedCredentials issued, String realm) {}
 
@@ -203,7 +212,7 @@ public final class TurnCredentialCommands {
         return Confirmation.of(rotated(secret));
     }
 
-    private String rotated(@org.jspecify.annotations.Nullable String secret) throws ConsoleException {
+    private String rotated(@Nullable String secret) throws ConsoleException {
 
         TurnRestSharedSecret key = Await.appliedEverywhere(
                 cluster, shared().rotate(secret == null ? null : checkedKey(secret), turn.now()));
@@ -238,6 +247,14 @@ public final class TurnCredentialCommands {
                     + " has a static password, which cannot be revoked; to remove the user, type \"turn credentials del "
                     + name + "\"");
         }
+        Duration remaining = remainingIfNameless(name);
+        if (remaining != null && remaining.abs().compareTo(PLAUSIBLE_EXPIRY) < 0) {
+            throw new ConsoleException(name + " is the expiry of credentials without a name, which " + NAMELESS_ADVICE
+                    + "; nothing was changed");
+        }
+        if (remaining != null && !remaining.isNegative()) {
+            request.progress(name + " is taken as a user's name; credentials without a name " + NAMELESS_ADVICE);
+        }
         String client = normalizedJid(name);
         done(shared().revoke(name));
         if (!client.equals(name)) {
@@ -251,6 +268,12 @@ public final class TurnCredentialCommands {
                                 ? ""
                                 : ". Programs that issue credentials with a shared key must use the username expiry;"
                                         + revocation.generation() + ":name for this user until they use a newer key"));
+    }
+
+    /** Returns the time until the expiry if the text can be the username of credentials without a name, or else null. */
+    private @Nullable Duration remainingIfNameless(String text) {
+        TimeLimitedUsername parsed = TimeLimitedUsername.parse(text);
+        return parsed == null || !parsed.name().isEmpty() ? null : Duration.between(turn.now(), parsed.expiry());
     }
 
     /**
