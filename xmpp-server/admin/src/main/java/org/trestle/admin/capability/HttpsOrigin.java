@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.NodeConfig;
 
 /**
@@ -50,17 +51,21 @@ public record HttpsOrigin(
 
     /** Returns the same as {@link #certified}, but never the origin of the edges. */
     public @Nullable String ownCertified(@Nullable String domain) {
-        if (node.publicName() != null || node.webPort() == 0) {
+        String publicName = node.publicName();
+        if (node.webPort() == 0 || (publicName != null && addressOf(publicName) == null)) {
             return own();
         }
-        String address = node.client().host();
+        String address = publicName == null ? node.client().host() : publicName;
         X509Certificate presented = certificate.apply(address);
         return Stream.of(
                         Stream.of(address),
                         Stream.ofNullable(domain),
                         Stream.ofNullable(presented)
                                 .flatMap(each -> SubjectAltNames.of(each).stream())
-                                .filter(host -> !isLoopback(host) || isLoopback(address)))
+                                .filter(host -> !isLoopback(host) || isLoopback(address))
+                                // A node with a public address is not reachable from outside at its other addresses.
+                                .filter(host -> publicName == null || addressOf(host) == null),
+                        hostNames(domain))
                 .flatMap(hosts -> hosts)
                 .map(IdnConverter::host)
                 .filter(host -> !host.startsWith("*") && isCovered(host))
@@ -69,14 +74,27 @@ public record HttpsOrigin(
                 .orElseGet(this::own);
     }
 
+    /** Returns the names of this node that a wildcard may cover: its own, and the one that "dns expected" proposes. */
+    private Stream<String> hostNames(@Nullable String domain) {
+        return Stream.concat(
+                Stream.of(node.name()).filter(name -> name.contains(".") && HostName.problem(name) == null),
+                Stream.ofNullable(domain).map(each -> HostName.published(node.name(), each)));
+    }
+
+    private static @Nullable InetAddress addressOf(String host) {
+        return NetUtil.createInetAddressFromIpAddressString(host);
+    }
+
     private static boolean isLoopback(String host) {
-        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+        InetAddress address = addressOf(host);
         return address == null ? host.equalsIgnoreCase("localhost") : address.isLoopbackAddress();
     }
 
     private boolean isCovered(String host) {
         X509Certificate presented = certificate.apply(host);
-        return presented != null && SubjectAltNames.covers(presented, host);
+        InetAddress address = addressOf(host); // An IPv6 address has several spellings.
+        return presented != null
+                && SubjectAltNames.covers(presented, address == null ? host : address.getHostAddress());
     }
 
     /** Returns the same as {@link #outside}, but this node's own origin only if an operator has given it a public name. */

@@ -16,7 +16,14 @@ final class HttpsOriginTest {
         "example.com, xmpp.example.com example.com, , example.com",
         "example.com, example.com 192.0.2.1, , 192.0.2.1",
         "example.com, *.example.com xmpp.example.com, , xmpp.example.com",
-        "example.com, *.example.com, , 192.0.2.1",
+        "example.com, *.example.com, , node1.example.com",
+        "chat.example.com, *.example.com, , chat.example.com",
+        "example.com, *.example.net, , node1.example.net",
+        "example.com, *.example.org, , 192.0.2.1",
+        "example.com, example.com, 203.0.113.5, example.com",
+        "example.com, example.com 203.0.113.5, 203.0.113.5, 203.0.113.5",
+        "example.com, example.com 2001:db8:0:0:0:0:0:5, 2001:db8::5, [2001:db8::5]",
+        "example.com, 192.0.2.1, 203.0.113.5, 203.0.113.5",
         "example.com, localhost 127.0.0.1 xmpp.example.com, , xmpp.example.com",
         "example.com, example.com, node1.example.com, node1.example.com",
         "bücher.example, xn--bcher-kva.example, , xn--bcher-kva.example"
@@ -28,7 +35,7 @@ final class HttpsOriginTest {
                 .certificate();
         AdvertisedAddress address = AdvertisedAddress.configured("192.0.2.1", "trestle.node.address");
         HttpsOrigin origin = new HttpsOrigin(
-                new NodeConfig.Identity("node1", address, 5222, 5290, publicName, 8443, 5223, 0, 5269),
+                new NodeConfig.Identity("node1.example.net", address, 5222, 5290, publicName, 8443, 5223, 0, 5269),
                 () -> null,
                 host -> certificate);
         assertEquals("https://" + expected + ":8443", origin.certified(domain));
