@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +22,7 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.ConnectorNoteStore;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.placement.InstanceHealthStore;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.pool.PoolOutage;
@@ -100,11 +102,54 @@ final class BridgeProblemsTest extends CallProgramsFixture {
 
     @Test
     void programsThatReplaceEachOtherAreReportedUntilTheyStop() throws Exception {
+        for (int second = 0; second < NameConflictAlarms.DELAY.toSeconds(); second += 10) {
+            replaceProgram();
+            assertEquals(List.of(), conflicts.now());
+            pass(10);
+        }
+        replaceProgram();
+        assertActive(conflicts, "keep replacing each other");
+        pass(ConnectorNoteStore.RETENTION.toSeconds());
+        assertEquals(List.of(), conflicts.now());
+    }
+
+    @Test
+    void aShortBurstOfReplacementsRaisesNoAlarm() throws Exception {
+        replaceProgram();
+        for (int second = 0; second < ConnectorNoteStore.RETENTION.toSeconds(); second += 10) {
+            assertEquals(List.of(), conflicts.now());
+            pass(10);
+        }
+    }
+
+    private void replaceProgram() throws Exception {
         Peer contested = instance("a");
         contested.connectorHandshake = new ConnectorHandshake("a", StanzaPosition.START, true);
-        peers.add(contested.attach(cluster.node(0), SECRET));
-        assertRaised(conflicts, NameConflictAlarms.DELAY, "keep replacing each other");
-        pass(30);
+        contested.handshake(cluster.node(0), SECRET);
+        contested.closeStream();
+    }
+
+    @Test
+    void twoStandbysWithOneNameAreReportedUntilOneStops() throws Exception {
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        for (int second = 0; second <= 60; second += 5) {
+            for (String host : second <= 40 ? List.of("192.0.2.1", "192.0.2.2") : List.of("192.0.2.1")) {
+                TestCluster.await(pools.leases()
+                        .claim(
+                                new ConnectorLeases.Claim(
+                                        BRIDGE,
+                                        host,
+                                        new LeaseRequest("b", host, false),
+                                        new InetSocketAddress(host, 4000)),
+                                () -> false));
+            }
+            if (second <= 40) {
+                assertEquals(
+                        second >= NameConflictAlarms.DELAY.toSeconds() ? 1 : 0,
+                        conflicts.now().size());
+            }
+            pass(5);
+        }
         assertEquals(List.of(), conflicts.now());
     }
 
