@@ -47,6 +47,7 @@ import org.trestle.operations.store.StoreAlarms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.process.ReverseOrderCloser;
+import org.trestle.store.replica.WriteQuotas;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
@@ -134,7 +135,11 @@ final class NodeMonitoring {
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
                         new ConfiguredLimitAlarms(
-                                config.node().name(), Capabilities.rates(), runtime.metrics, timers::nanos),
+                                config.node().name(),
+                                Capabilities.rates(),
+                                rate -> WriteQuotas.dailyBytes(rate, runtime.store.limits()),
+                                runtime.metrics,
+                                timers::nanos),
                         new BackgroundTaskAlarms(config.node().name(), runtime.metrics)),
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);

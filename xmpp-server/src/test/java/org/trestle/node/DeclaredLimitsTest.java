@@ -56,7 +56,7 @@ final class DeclaredLimitsTest {
                 .collect(Collectors.joining()));
         for (LimitedRate rate : Capabilities.rates()) {
             ConfiguredLimitAlarms alarms =
-                    new ConfiguredLimitAlarms("node1", List.of(rate), new SimpleMeterRegistry(), () -> 0);
+                    new ConfiguredLimitAlarms("node1", List.of(rate), any -> 0, new SimpleMeterRegistry(), () -> 0);
             KeyedRateLimiter limiter = new KeyedRateLimiter(rate, () -> 0);
             assertEquals(
                     rate.hasGeneratedOption() ? new RateLimit(3, Duration.ofHours(3)) : rate.defaultLimit(),

@@ -106,7 +106,12 @@ public final class RelayEventLogger implements RelayEventListener {
         return refusals.refusals();
     }
 
-    /** Returns the {@link #refusals} of the clients that have not obtained an allocation since. */
+    /** Resolves the refusals so far. A client that the change has not helped is reported at its next attempt. */
+    public void onCredentialsChanged() {
+        refusals.resolveAll();
+    }
+
+    /** Returns the {@link #refusals} since the last change of the credentials whose clients have obtained no allocation since. */
     public List<RejectedRequestSummary<RelayRefusal>> unresolvedRefusals() {
         return refusals.unresolved();
     }

@@ -57,13 +57,13 @@ public record Alarm(String type, String about, String reason, String description
     /** While a site is down, the witness has run out of room for its log. Recent archives are now in only one site. */
     public static final String WITNESS_LOG_FULL = "witnessLogFull";
 
-    /** A configured call bridge tries to connect and is refused. */
+    /** A configured call bridge tries to connect and is refused. The alarm ends when it connects, or 1 to 10 minutes after its last attempt, depending on how often it has retried. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
 
     /** A pool has been unable to serve a new call for 15 s, because its instances are drained, gone or not working. */
     public static final String POOL_UNAVAILABLE = "xmppPoolUnavailable";
 
-    /** A component that matches no configured call bridge is refused repeatedly. */
+    /** A component that matches no configured call bridge is refused repeatedly. The alarm ends when that bridge is added, or when the component has missed three attempts, at most 10 minutes after the last. */
     public static final String COMPONENT_REFUSED = "xmppComponentRefused";
 
     /** A certificate has expired, or expires within 30 days or within the last quarter of its validity period. */
@@ -147,7 +147,7 @@ public record Alarm(String type, String about, String reason, String description
     /** Other programs, the hypervisor or a limit withhold processor time, memory or disk time from a node. It replaces that node's alarm {@code overloaded}. */
     public static final String HOST_STARVED = "hostStarved";
 
-    /** A configured limit has refused clients in the last five minutes. {@link #about} is the node, a slash and the option. */
+    /** A configured limit has refused clients in the last five minutes, and has not been changed since. {@link #about} is the node, a slash and the option. */
     public static final String LIMIT_REACHED = "limitReached";
 
     /** A background task is failing. {@link #about} is the node, a slash and the task. */

@@ -41,6 +41,7 @@ public final class RejectedRequestTracker<C> {
     public static final int MAX_NAME_LENGTH = 80;
 
     private static final Pattern EXPIRY = Pattern.compile("^[\\d;]+:|(^|:)\\d{10,12}$");
+    private static final Pattern LOGIN_SUFFIX = Pattern.compile("/login=.*");
 
     private final LongSupplier clock;
     private final Function<C, String> causeLabel;
@@ -134,9 +135,10 @@ public final class RejectedRequestTracker<C> {
         });
     }
 
-    /** Removes the expiry from a time-limited username, so that all credentials of one user share an entry. */
+    /** Removes the expiry and the login from a time-limited username, so that all credentials of one user share an entry. */
     private static String user(String username) {
-        return TerminalEscaper.quoted(EXPIRY.matcher(username).replaceFirst(""), MAX_NAME_LENGTH);
+        String name = EXPIRY.matcher(username).replaceFirst("");
+        return TerminalEscaper.quoted(LOGIN_SUFFIX.matcher(name).replaceFirst(""), MAX_NAME_LENGTH);
     }
 
     private String line(C cause, String address, Entry<C> entry) {
@@ -155,12 +157,23 @@ public final class RejectedRequestTracker<C> {
         }
     }
 
-    /** Records that a user has been accepted at an address, which resolves that user's earlier refusals there. */
+    /**
+     * Records that a user has been accepted at an address. This resolves that user's earlier refusals there, and those
+     * that the address has under no user.
+     */
     public void accepted(String address, String username) {
         String user = user(username);
         synchronized (lock) {
-            entries.forEach((key, entry) -> entry.resolved |=
-                    key.user().equals(user) && key.source().address().equals(address));
+            entries.forEach((key, entry) ->
+                    entry.resolved |= (key.user().isEmpty() || key.user().equals(user))
+                            && key.source().address().equals(address));
+        }
+    }
+
+    /** Resolves all refusals so far, because the rules that caused them have changed. */
+    public void resolveAll() {
+        synchronized (lock) {
+            entries.forEach((key, entry) -> entry.resolved = true);
         }
     }
 
@@ -169,7 +182,7 @@ public final class RejectedRequestTracker<C> {
         return summaries(true);
     }
 
-    /** Returns the {@link #refusals} whose user has not been {@linkplain #accepted accepted} since. */
+    /** Returns the {@link #refusals} that neither {@link #accepted} nor {@link #resolveAll} has resolved. */
     public List<RejectedRequestSummary<C>> unresolved() {
         return summaries(false);
     }

@@ -283,7 +283,16 @@ public final class ReplicatedTurnCredentialStore implements AutoCloseable {
 
     /** Calls {@code changed} after each change of a relay, a key or a setting, on the thread that applies the log. */
     public ListenerRegistration onChange(Runnable changed) {
-        List<ListenerRegistration> all = List.of(RELAYS, KEYS, GENERATED_KEYS, SETTINGS).stream()
+        return watch(List.of(RELAYS, KEYS, GENERATED_KEYS, SETTINGS), changed);
+    }
+
+    /** Calls {@code changed} after each change of a user, a key or a setting, on the thread that applies the log. */
+    public ListenerRegistration onCredentialsChange(Runnable changed) {
+        return watch(List.of(USERS, KEYS, GENERATED_KEYS, SETTINGS), changed);
+    }
+
+    private ListenerRegistration watch(List<String> names, Runnable changed) {
+        List<ListenerRegistration> all = names.stream()
                 .map(table -> tables.watch(table, (before, after) -> changed.run()))
                 .toList();
         return () -> all.forEach(ListenerRegistration::close);

@@ -59,6 +59,7 @@ public final class TurnService implements TurnAdminOperations {
     private final RelayLifecycle relay;
     private final RelayTlsHostnameFinder nameFinder;
     private final ListenerRegistration realms;
+    private final ListenerRegistration credentialChanges;
 
     /**
      * The dependencies of the service.
@@ -92,6 +93,7 @@ public final class TurnService implements TurnAdminOperations {
         this.nameFinder =
                 new RelayTlsHostnameFinder(identity::names, relay::plan, dependencies.names(), dependencies.timers());
         this.realms = dependencies.tables().watchRealm(() -> relay.later(relay::refresh));
+        this.credentialChanges = dependencies.tables().onCredentialsChange(journal::onCredentialsChanged);
     }
 
     @Override
@@ -201,6 +203,7 @@ public final class TurnService implements TurnAdminOperations {
     public void close() throws ConsoleException {
         relay.finish();
         realms.close();
+        credentialChanges.close();
         nameFinder.close();
         relay.shutdownExecutor();
         dependencies.relays().close();

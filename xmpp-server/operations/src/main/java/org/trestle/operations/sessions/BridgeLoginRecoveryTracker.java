@@ -43,12 +43,8 @@ public final class BridgeLoginRecoveryTracker {
                 && refused.isAfter(last.getOrDefault(jid, Instant.MIN));
     }
 
-    /**
-     * Returns whether a refused login by an unidentified call bridge is still unresolved. It counts as resolved once
-     * any call bridge has connected after the time {@code refused}. If that was a different bridge, the problem is
-     * hidden only briefly, because the refused bridge soon retries and is refused again.
-     */
-    public boolean isUnresolved(Instant refused) {
-        return refused.isAfter(lastConnection);
+    /** Returns whether any call bridge has connected since this time. It may be an unidentified one that was refused then. */
+    public boolean hasAnyConnectedSince(Instant refused) {
+        return !refused.isAfter(lastConnection);
     }
 }

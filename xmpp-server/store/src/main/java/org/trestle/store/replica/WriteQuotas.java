@@ -58,6 +58,14 @@ public final class WriteQuotas {
                 ResourceBudget.observe(STORE, () -> store.health().usedBytes(), this::capacity, registry);
     }
 
+    /** Returns the daily quota that these limits give one of the rates above, or 0 for any other rate. */
+    public static long dailyBytes(LimitedRate rate, StoreLimits limits) {
+        if (rate.equals(ARCHIVED_BYTES)) {
+            return limits.dailySenderBytes();
+        }
+        return rate.equals(REPLACED_ITEM_BYTES) ? limits.keyedBytes() : 0;
+    }
+
     private KeyedRateLimiter daily(LimitedRate rate, long bytes) {
         RateLimit limit = new RateLimit(bytes, rate.limit().period());
         return new KeyedRateLimiter(limit, timers::nanos).withClassTotal(limit.times(PRINCIPALS_PER_CLASS));

@@ -17,7 +17,7 @@ import org.trestle.turn.relay.RelayRefusal;
 
 /**
  * Raises an alarm when this node's relay has recently refused credentials that appear to come from a legitimate client.
- * The alarm ends when that client obtains an allocation.
+ * The alarm ends when that client obtains an allocation, or the credentials change.
  */
 public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);

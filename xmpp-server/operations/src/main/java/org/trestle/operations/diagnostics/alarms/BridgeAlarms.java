@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,10 +17,8 @@ import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginRefusalCause;
 
-/** Raises an alarm for each call bridge or gateway that this node has recently refused and that is not connected to any node. */
+/** Raises an alarm for each call bridge or gateway that this node keeps refusing and that is not connected to any node. */
 public final class BridgeAlarms implements AlarmTracker.Source {
-    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
-
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
     private final ClusterSessionDirectory directory;
@@ -29,6 +26,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
     private final Supplier<Instant> clock;
     private final BridgeLoginRecoveryTracker resolvedRefusals;
     private final UnconfiguredComponentAlarms unknownBridges = new UnconfiguredComponentAlarms();
+    private final RetryTracker retries = new RetryTracker();
 
     /**
      * @param domains the domains under which call bridges may connect
@@ -51,10 +49,16 @@ public final class BridgeAlarms implements AlarmTracker.Source {
 
     @Override
     public List<Alarm> now() {
-        Instant since = clock.get().minus(REFUSAL_WINDOW);
-        List<RejectedRequestSummary<LoginRefusalCause>> recent = refusals.get().stream()
-                .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
-                .toList();
+        Instant now = clock.get();
+        Instant since = now.minus(RetryTracker.MAX_SILENCE);
+        List<RejectedRequestSummary<LoginRefusalCause>> recent = retries.retrying(
+                refusals.get().stream()
+                        .filter(line ->
+                                line.cause().isOfComponent() && line.last().isAfter(since))
+                        .toList(),
+                line -> UnconfiguredComponentAlarms.isUnknownBridge(line)
+                        && resolvedRefusals.hasAnyConnectedSince(line.last()),
+                now);
         if (recent.isEmpty()) {
             return List.of();
         }
@@ -76,8 +80,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
             }
         }
         List<RejectedRequestSummary<LoginRefusalCause>> unknown = recent.stream()
-                .filter(line ->
-                        !known.contains(String.valueOf(line.username())) && resolvedRefusals.isUnresolved(line.last()))
+                .filter(line -> !known.contains(String.valueOf(line.username())))
                 .toList();
         alarms.addAll(unknownBridges.alarms(unknown, since));
         return alarms;

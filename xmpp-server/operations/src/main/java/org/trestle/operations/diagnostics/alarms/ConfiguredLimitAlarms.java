@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.budget.LimitedRate;
@@ -75,11 +76,23 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
 
     private final String node;
     private final List<LimitedRate> rates;
+    private final ToLongFunction<LimitedRate> quotas;
     private final MeterRegistry registry;
     private final RecentRefusals<String> refusals;
 
-    /** Also publishes the refusals of the rates as metrics. {@code node} is the name of this node. */
-    public ConfiguredLimitAlarms(String node, List<LimitedRate> rates, MeterRegistry registry, LongSupplier nanos) {
+    /**
+     * Also publishes the refusals of the rates as metrics.
+     *
+     * @param node the name of this node
+     * @param quotas returns the current value of a rate that a command sets, and a constant for any other
+     */
+    public ConfiguredLimitAlarms(
+            String node,
+            List<LimitedRate> rates,
+            ToLongFunction<LimitedRate> quotas,
+            MeterRegistry registry,
+            LongSupplier nanos) {
+        this.quotas = quotas;
         this.node = node;
         this.rates = rates;
         rates.forEach(rate -> rate.publish(registry));
@@ -99,7 +112,9 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
         for (LimitedRate rate : rates) {
             if (rate.raisesAlarm()
                     && refusals.hasGrown(
-                            rate.id(), meters.sum(LimitedRate.REFUSED_METER, LimitedRate.TAG, rate.id()))) {
+                            rate.id(),
+                            meters.sum(LimitedRate.REFUSED_METER, LimitedRate.TAG, rate.id()),
+                            quotas.applyAsLong(rate))) {
                 alarms.add(alarm(rate));
             }
         }

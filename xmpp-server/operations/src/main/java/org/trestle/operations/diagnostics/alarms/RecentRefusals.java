@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 
 /** Tells from successive readings of refusal counters which of them have grown recently. Thread-safe. */
 final class RecentRefusals<K> {
-    /** The value of a counter, and the time at which that value was first seen. */
-    private record Reading(long count, long nanos) {}
+    /** The value of a counter, and the time and the limit at which that value was first seen. */
+    private record Reading(long count, long nanos, long limit) {}
 
     private final Duration window;
     private final LongSupplier nanos;
@@ -21,13 +21,18 @@ final class RecentRefusals<K> {
 
     /** Records the current value of a counter, which restarts at zero with its service. */
     boolean hasGrown(K counter, long count) {
+        return hasGrown(counter, count, 0);
+    }
+
+    /** Does the same for a limit that can change at run time, and ignores the refusals under another value of it. */
+    boolean hasGrown(K counter, long count, long limit) {
         if (count == 0) {
             readings.remove(counter);
             return false;
         }
         long now = nanos.getAsLong();
         Reading latest = readings.merge(
-                counter, new Reading(count, now), (known, seen) -> seen.count() == known.count() ? known : seen);
-        return now - latest.nanos() < window.toNanos();
+                counter, new Reading(count, now, limit), (known, seen) -> seen.count() == known.count() ? known : seen);
+        return latest.limit() == limit && now - latest.nanos() < window.toNanos();
     }
 }

@@ -33,10 +33,13 @@ final class UnconfiguredComponentAlarms {
     private static final int MAX_ALARMS = 5;
 
     /**
-     * For each component, the number of refused logins before its current series of attempts began. This number is
-     * subtracted from the component's total, so that old refusals do not raise an alarm.
+     * A component's current series of attempts.
+     *
+     * @param before the number of its earlier refusals, which must not raise an alarm
      */
-    private final Map<String, Long> before = new ConcurrentHashMap<>();
+    private record Series(long before, Instant last) {}
+
+    private final Map<String, Series> series = new ConcurrentHashMap<>();
 
     static boolean isUnknownBridge(RejectedRequestSummary<LoginRefusalCause> line) {
         return REMEDIES.containsKey(line.cause().code());
@@ -52,10 +55,7 @@ final class UnconfiguredComponentAlarms {
         List<RejectedRequestSummary<LoginRefusalCause>> unknown = refusals.stream()
                 .filter(UnconfiguredComponentAlarms::isUnknownBridge)
                 .toList();
-        before.keySet()
-                .retainAll(unknown.stream()
-                        .map(UnconfiguredComponentAlarms::identity)
-                        .toList());
+        series.values().removeIf(each -> !each.last().isAfter(since));
         return unknown.stream()
                 .filter(line -> line.count() - before(line, since) >= MIN_REFUSALS)
                 .limit(MAX_ALARMS)
@@ -64,7 +64,11 @@ final class UnconfiguredComponentAlarms {
     }
 
     private long before(RejectedRequestSummary<LoginRefusalCause> line, Instant since) {
-        return line.first().isAfter(since) ? 0 : before.computeIfAbsent(identity(line), key -> line.count() - 1);
+        return series.merge(
+                        line.cause().code() + ' ' + identity(line),
+                        new Series(line.first().isAfter(since) ? 0 : line.count() - 1, line.last()),
+                        (known, seen) -> new Series(Math.min(known.before(), seen.before()), seen.last()))
+                .before();
     }
 
     private static String identity(RejectedRequestSummary<LoginRefusalCause> line) {

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.trestle.base.address.TransportAddress;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.feature.turn.external.ExternalTurnServer;
@@ -35,6 +37,7 @@ import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.relay.LoopbackRelay;
 import org.trestle.testing.RefusingPort;
+import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeTarget;
@@ -236,7 +239,9 @@ final class AlarmTrackerTest implements Timers {
         assertEquals(2, source.now().size(), "the call bridge has been added");
         now = now.plusSeconds(1);
         directory.attach("cb4.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("[]", types(source), "the connected call bridge may be any of the unknown ones");
+        assertEquals(2, source.now().size(), "the others may still retry");
+        now = now.plusSeconds(29);
+        assertEquals("[]", types(source), "the connected call bridge may be any of those that have stopped");
         now = now.plusSeconds(1);
         journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
         assertEquals("[xmppComponentRefused authenticationFailure]", types(source));
@@ -247,6 +252,36 @@ final class AlarmTrackerTest implements Timers {
             journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
             assertEquals(expected, types(source), "old refusals are ignored");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cb1.example.com, wrong-secret, 5, 60",
+        "cb1.example.com, wrong-secret, 300, 600",
+        "cb4.example.com, no-call-bridge, 5, 60",
+        "cb4.example.com, no-call-bridge, 120, 360"
+    })
+    void aRefusedProgramIsReportedForAsLongAsItRetries(String jid, String cause, int pause, int silence)
+            throws Exception {
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
+        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        LocalDirectory directory = new LocalDirectory();
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        BridgeAlarms source = ofBridges(callBridges, directory, journal);
+        for (int second = 0; second <= 6 * pause; second++) {
+            now = now.plusSeconds(1);
+            if (second % pause == 0) {
+                journal.ofComponents().refused(new InetSocketAddress("192.0.2.7", 4000), jid, cause, "refused");
+            } else if (second == 4 * pause + 1) {
+                directory.attach("cb2.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+            }
+            int alarms = source.now().size();
+            if (second >= 2 * pause || cause.equals("wrong-secret")) {
+                assertEquals(1, alarms, "after " + second + " s");
+            }
+        }
+        now = now.plusSeconds(silence);
+        assertEquals("[]", types(source));
     }
 
     @Test
@@ -281,6 +316,7 @@ final class AlarmTrackerTest implements Timers {
     @CsvSource({
         "bridge, bridge",
         "1800000000:al, 1800000009:al",
+        "1800000000:al/login=a/for=b, 1800000009:al/login=c",
         "al:1800000000, al:1800000009",
         "1800000000, 1800000009"
     })
@@ -297,6 +333,35 @@ final class AlarmTrackerTest implements Timers {
             assertEquals("[]", types(source));
         }
         assertEquals(2, journal.refusals().get(0).count());
+    }
+
+    @Test
+    void theRelaysAlarmEndsWhenTheCredentialsChange() {
+        RelayEventLogger journal = new RelayEventLogger(() -> now.toEpochMilli());
+        RelayAlarms source = new RelayAlarms(journal, this::now);
+        try (var store = new ReplicatedTurnCredentialStore(new LocalTables(), new SecureRandom())) {
+            store.onCredentialsChange(journal::onCredentialsChanged);
+            for (Runnable remedy : List.<Runnable>of(
+                    () -> store.user(new StaticUser("al", "secret")),
+                    () -> store.rotate(null, now),
+                    () -> store.timeLimited(false))) {
+                journal.refused(allocation("192.0.2.7", "al").client(), "al", RelayRefusal.WRONG_PASSWORD, "");
+                assertEquals(1, source.now().size());
+                remedy.run();
+                assertEquals("[]", types(source));
+            }
+        }
+    }
+
+    @Test
+    void theRelaysAlarmEndsForMoreUsersThanAnAddressTracks() {
+        RelayEventLogger journal = new RelayEventLogger(() -> now.toEpochMilli());
+        List<AllocationView> all = IntStream.range(0, 20)
+                .mapToObj(i -> allocation("192.0.2.7", "user" + i))
+                .toList();
+        all.forEach(each -> journal.refused(each.client(), each.username(), RelayRefusal.WRONG_PASSWORD, ""));
+        all.forEach(journal::opened);
+        assertEquals("[]", types(new RelayAlarms(journal, this::now)));
     }
 
     private static AllocationView allocation(String address, String user) {

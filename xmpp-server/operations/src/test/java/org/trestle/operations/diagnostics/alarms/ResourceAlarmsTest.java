@@ -15,10 +15,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.StateBudgets;
+import org.trestle.store.replica.StoreLimits;
+import org.trestle.store.replica.WriteQuotas;
 import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
 final class ResourceAlarmsTest {
@@ -91,8 +94,23 @@ final class ResourceAlarmsTest {
     }
 
     @Test
+    void raisingAQuotaEndsItsAlarm() {
+        for (LimitedRate rate : List.of(WriteQuotas.ARCHIVED_BYTES, WriteQuotas.REPLACED_ITEM_BYTES)) {
+            StoreLimits[] stored = {StoreLimits.DEFAULT};
+            ConfiguredLimitAlarms limits = new ConfiguredLimitAlarms(
+                    "node1", List.of(rate), each -> WriteQuotas.dailyBytes(each, stored[0]), registry, nanos::get);
+            rate.recordRefusal();
+            assertEquals(1, limits.now().size());
+            stored[0] = new StoreLimits(0, 4L << 30, 64L << 20, 0, 256L << 20);
+            assertEquals(List.of(), limits.now());
+            rate.recordRefusal();
+            assertEquals(1, limits.now().size());
+        }
+    }
+
+    @Test
     void aLimitThatRefusesClientsIsNamedForFiveMinutes() {
-        ConfiguredLimitAlarms limits = new ConfiguredLimitAlarms("node1", List.of(), registry, nanos::get);
+        ConfiguredLimitAlarms limits = new ConfiguredLimitAlarms("node1", List.of(), any -> 0, registry, nanos::get);
         registry.counter("turn.sockets", "event", "accepted").increment();
         assertEquals(List.of(), limits.now());
         registry.counter("turn.sockets", "event", "refused-per-address").increment();
