@@ -208,6 +208,17 @@ final class DialoguesTest {
                 KeyPair keys = keys();
                 Files.writeString(data.resolve("token.pem"), pem("PUBLIC KEY", keys.getPublic()));
                 Files.writeString(data.resolve("token.key"), pem("PRIVATE KEY", keys.getPrivate()));
+                Files.write(data.resolve("token.der"), keys.getPrivate().getEncoded());
+                Files.writeString(
+                        data.resolve("token.both"),
+                        pem("PUBLIC KEY", keys.getPublic()) + pem("PRIVATE KEY", keys.getPrivate()));
+            }
+            case "a key in UTF-16 in windows.pub, and as PuTTY saves it in putty.pub" -> {
+                String key = "AAAAC3NzaC1lZDI1NTE5AAAAIDlms0iNjKenh9NDsjLBEO8toiyti4Ap2IlZdwsyt/K2";
+                Files.writeString(data.resolve("windows.pub"), "ssh-ed25519 " + key + "\r\n", StandardCharsets.UTF_16);
+                Files.writeString(
+                        data.resolve("putty.pub"),
+                        "---- BEGIN SSH2 PUBLIC KEY ----\r\n" + key + "\r\n---- END SSH2 PUBLIC KEY ----\r\n");
             }
             case "a call with two participants in every space" -> FakeCalls.start(node);
             case "bob has three sessions" ->

@@ -1,7 +1,6 @@
 package org.trestle.admin.ssh;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.trestle.admin.capability.SettingType;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.SshAccessStore;
+import org.trestle.auth.csv.TextDecoder;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
@@ -145,7 +145,7 @@ public final class SshCommands implements Subsystem {
         List<String> words = request.arguments().subList(1, request.arguments().size());
         String text = String.join(" ", words);
         if (words.size() == 1 && text.indexOf(' ') < 0) {
-            text = new String(request.terminal().file(text), StandardCharsets.UTF_8).strip();
+            text = TextDecoder.decode(request.terminal().file(text)).strip();
         }
         List<String> keys = new ArrayList<>(dependencies.access().keys(name));
         List<String> messages = new ArrayList<>();
@@ -176,6 +176,10 @@ public final class SshCommands implements Subsystem {
 
     /** Parses a public key. Options such as {@code command=} are rejected because they would not be enforced. */
     private static Key key(String line) throws ConsoleException {
+        if (line.contains("BEGIN SSH2 PUBLIC KEY")) {
+            throw new ConsoleException("this key has the format of RFC 4716, which PuTTY saves; "
+                    + "\"ssh-keygen -i -f FILE\" prints the line that this command needs");
+        }
         if (line.contains("PRIVATE KEY")) {
             throw new ConsoleException(
                     "this is a private key, which must stay secret; use the file that ends with .pub");

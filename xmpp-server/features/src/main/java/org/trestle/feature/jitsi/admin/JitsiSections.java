@@ -15,7 +15,6 @@ import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.capability.SettingsSection.Draft;
 import org.trestle.admin.capability.SettingsSection.Stage;
 import org.trestle.admin.capability.SettingsSection.View;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.feature.jitsi.JitsiInstallation;
 import org.trestle.feature.jitsi.JitsiInstallations;
 import org.trestle.feature.jitsi.JitsiSwitch;
@@ -201,9 +200,9 @@ final class JitsiSections {
     }
 
     private static String fileKey(String content) throws ConsoleException {
-        FileTokenKey key = FileTokenKey.parse("", "", TextDecoder.decode(SettingType.bytes(content)));
+        FileTokenKey key = FileTokenKey.parse("", "", SettingType.bytes(content));
         if (key == null) {
-            throw new ConsoleException("it is not an unencrypted RSA private key of 2048 to 4096 bits in PEM format");
+            throw new ConsoleException("it is not an unencrypted RSA private key of 2048 to 4096 bits");
         }
         return key.encoded();
     }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.jitsi.JitsiInstallation;
@@ -70,11 +69,10 @@ final class MeetingSettingCommands {
         FileTokenKey key = FileTokenKey.parse(
                 name(request, "--issuer", domain),
                 name(request, "--key-id", domain),
-                TextDecoder.decode(request.terminal().file(file)));
+                request.terminal().file(file));
         if (key == null) {
-            throw new ConsoleException(
-                    file + " is not an unencrypted RSA private key of 2048 to 4096 bits in PEM format;"
-                            + " create one with: openssl genrsa -out FILE 2048. Nothing was changed");
+            throw new ConsoleException(file + " is not an unencrypted RSA private key of 2048 to 4096 bits;"
+                    + " create one with: openssl genrsa -out FILE 2048. Nothing was changed");
         }
         commit(FileTokenKey.put(Change.of(), domain, key));
         return Confirmation.of(

@@ -1,7 +1,6 @@
 package org.trestle.feature.jitsi.filesharing;
 
 import java.io.IOException;
-import java.io.StringReader;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -9,13 +8,13 @@ import java.security.interfaces.RSAPrivateKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.runtime.pki.PkiException;
+import org.trestle.runtime.pki.PkiFile;
 
 /**
  * The key with which an installation signs the tokens for its file server.
@@ -30,18 +29,19 @@ public record FileTokenKey(String issuer, String keyId, String encoded) {
     /** One thread signs all tokens, and a longer key would take too long. */
     private static final int MAX_BITS = 4096;
 
-    /** Returns null unless the text is an unencrypted RSA private key of 2048 to 4096 bits in PEM format. */
-    public static @Nullable FileTokenKey parse(String issuer, String keyId, String pem) {
-        try (PEMParser parser = new PEMParser(new StringReader(pem))) {
-            Object read = parser.readObject();
-            if (!((read instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : read) instanceof PrivateKeyInfo info)) {
-                return null;
-            }
+    /** Returns null unless the file contains an unencrypted RSA private key of 2048 to 4096 bits. */
+    public static @Nullable FileTokenKey parse(String issuer, String keyId, byte[] file) {
+        try {
+            PrivateKeyInfo info = new PkiFile("the file", file).key();
             FileTokenKey key =
                     new FileTokenKey(issuer, keyId, Base64.getEncoder().encodeToString(info.getEncoded()));
             int bits = ((RSAPrivateKey) key.privateKey()).getModulus().bitLength();
             return bits >= MIN_BITS && bits <= MAX_BITS ? key : null;
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException | IllegalStateException unreadable) {
+        } catch (PkiException
+                | IOException
+                | GeneralSecurityException
+                | IllegalArgumentException
+                | IllegalStateException unreadable) {
             return null;
         }
     }
