@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import org.trestle.deploy.support.AdminSocket;
 import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.ProcessCluster;
+import org.trestle.deploy.support.Shell;
 import org.trestle.deploy.support.TestResources;
 import org.trestle.deploy.support.ZoneServer;
 import org.trestle.deploy.support.client.TestComponent;
@@ -88,6 +90,18 @@ final class DoctorIT {
         });
     }
 
+    /** Without the console's socket, only the lock shows another process that the node runs. */
+    private static void assertFoundByItsLock(NodeProcess node) throws Exception {
+        Files.delete(node.directory().resolve("admin.sock"));
+        String output = Shell.tryRun(
+                        NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                        "doctor",
+                        "--config",
+                        node.directory().resolveSibling(node.name() + ".conf").toString())
+                .text();
+        assertTrue(output.contains("is running, but its console is not open"), output);
+    }
+
     @Test
     void eachCauseIsNamedFirst() throws Exception {
         NodeProcess node = cluster.node(1);
@@ -134,6 +148,7 @@ final class DoctorIT {
         cluster.node(2).kill();
         awaitFirstCause(node, "the node node2 ");
         answersInTime(node);
+        assertFoundByItsLock(cluster.node(3));
         cluster.node(3).kill();
         awaitFirstCause(node, "this node has no quorum and refuses connections: 1 of 3 nodes are up");
         assertEquals(1, ask(node, "xmpp", "doctor").exit());
