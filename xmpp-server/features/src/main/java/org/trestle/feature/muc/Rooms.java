@@ -157,9 +157,10 @@ public final class Rooms {
         return store.at(room).occupantOf(session);
     }
 
-    /** Returns the occupant that has sent a stanza, or null if the sender is not in the room. */
+    /** Returns the occupant that has sent a stanza, with its current role, or null if the sender is not in the room. */
     public @Nullable Occupant senderOf(BareJid room, Stanza stanza, ConnectedPeer peer) {
-        return occupant(room, store.sessionOf(room, stanza, peer));
+        Occupant sender = occupant(room, store.sessionOf(room, stanza, peer));
+        return sender == null ? null : store.rules(room.domain()).withCurrentRole(room, sender);
     }
 
     /** Returns what the room's rules would add to a user's next presence. Only the node of the user's session knows that. */

@@ -200,6 +200,21 @@ final class JitsiDefaultModulesTest {
         for (BareJid each : List.of(room, LOBBY)) {
             assertRefused(Condition.FORBIDDEN, set(alice, each, "<query xmlns='" + MUC + "#owner'><destroy/></query>"));
         }
+        alice.drained();
+        sends(alice, Message.Type.NORMAL, "breakout." + DOMAIN, "<breakout_rooms type='features/breakout-rooms/add'/>");
+        assertRefused(Condition.FORBIDDEN, reads(alice, "<error"));
+        sends(
+                alice,
+                Message.Type.GROUPCHAT,
+                room.toString(),
+                "<apply-to xmlns='urn:xmpp:fasten:0' id='1'><moderated xmlns='urn:xmpp:message-moderate:1'/></apply-to>");
+        assertHas("only moderators may remove", reads(alice, "<error"));
+        assertRefused(
+                Condition.FORBIDDEN,
+                set(
+                        alice,
+                        room + "/focus",
+                        "<jibri xmlns='http://jitsi.org/protocol/jibri' action='start' recording_mode='file'/>"));
     }
 
     @Test

@@ -43,18 +43,8 @@ public final class PermissionsService implements JitsiService, RoomRules {
     private static final String STREAMING = "livestreaming";
     public static final String SUBTITLES = "transcription";
     private static final String CALLS = "outbound-call";
-    private static final List<String> OF_MODERATORS = List.of(
-            POLLS,
-            FILES,
-            "flip",
-            STREAMING,
-            CALLS,
-            RECORDING,
-            CHAT,
-            "send-private-message",
-            "share-video",
-            "sip-outbound-call",
-            SUBTITLES);
+    private static final List<String> OF_MODERATORS =
+            List.of(POLLS, FILES, "flip", STREAMING, CALLS, RECORDING, CHAT, "sip-outbound-call", SUBTITLES);
 
     private final BreakoutService breakout;
     private @Nullable JitsiServiceContext meetings;

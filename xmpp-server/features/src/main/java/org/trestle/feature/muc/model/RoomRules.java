@@ -102,6 +102,22 @@ public interface RoomRules {
     }
 
     /**
+     * Returns whether the rules now deny the user a moderator's rights. The stored role and affiliation are those of the last join, and
+     * the user may have lost them in the main room of a meeting since.
+     */
+    default boolean deniesModeration(BareJid room, Jid user) {
+        Affiliation current = affiliation(room, user);
+        return current != null && !current.atLeast(Affiliation.ADMIN);
+    }
+
+    /** Returns the occupant with the role by which its requests are judged. */
+    default Occupant withCurrentRole(BareJid room, Occupant occupant) {
+        return occupant.role() == Role.MODERATOR && deniesModeration(room, occupant.jid())
+                ? occupant.with(Role.PARTICIPANT)
+                : occupant;
+    }
+
+    /**
      * Lets the rules replace the error with which a join is refused, for example to redirect the user to a lobby.
      * Returns the error to send.
      */

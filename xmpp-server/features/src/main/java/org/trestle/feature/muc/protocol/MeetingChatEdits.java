@@ -48,7 +48,8 @@ final class MeetingChatEdits {
     /** Returns the change with which the room announces a moderator's removal of a message. */
     Change moderate(LiveRoom live, Message request, String session, long now) throws RoomException {
         Occupant moderator = live.occupantOf(session);
-        if (moderator == null || moderator.role() != Role.MODERATOR) {
+        if (moderator == null
+                || store.rules(live).withCurrentRole(live.address(), moderator).role() != Role.MODERATOR) {
             throw new RoomException(Condition.FORBIDDEN, "only moderators may remove the messages of others");
         }
         String target = RoomException.ifNull(

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.muc.commit.RoomCommitter;
-import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.LiveRoom;
 import org.trestle.feature.muc.model.MucElements;
 import org.trestle.feature.muc.model.Occupant;
 import org.trestle.feature.muc.model.RoomException;
+import org.trestle.feature.muc.model.RoomRules;
 import org.trestle.feature.muc.store.ReservedNicknames;
 import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.BareJid;
@@ -93,10 +93,8 @@ final class RoomIqHandler {
         Jid requester = RoomStanzaDispatcher.from(iq);
         boolean get = iq.type() == Iq.Type.GET;
         if (request.is("query", MucElements.ADMIN) || request.is("query", MucElements.OWNER)) {
-            // The stored affiliation is that of the last join. The user may have lost it in the main room since.
-            Affiliation current = store.rules(live).affiliation(live.address(), requester);
             RoomException.when(
-                    current != null && !current.atLeast(Affiliation.ADMIN),
+                    store.rules(live).deniesModeration(live.address(), requester),
                     Condition.FORBIDDEN,
                     "only moderators of the meeting may do this");
         }
@@ -207,9 +205,10 @@ final class RoomIqHandler {
             return;
         }
         if (iq.isRequest()) {
-            RoomException.ifPresent(store.rules(live).checkRequest(live.address(), own, iq));
+            RoomRules rules = store.rules(live);
+            RoomException.ifPresent(rules.checkRequest(live.address(), rules.withCurrentRole(live.address(), own), iq));
             RoomException.when(
-                    store.rules(live).awaitsSuccessor(receiver),
+                    rules.awaitsSuccessor(receiver),
                     Condition.RECIPIENT_UNAVAILABLE,
                     "another instance is taking over from this occupant; try again");
         }
