@@ -22,6 +22,7 @@ import org.trestle.protocol.xml.Namespaces;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.StanzaPath;
 import org.trestle.xmpp.route.ServiceDomainStanzaHandler;
 
 /**
@@ -79,6 +80,14 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
         } else {
             refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus may send to this address"));
         }
+    }
+
+    /** An answer that names an account may wait for a commit, and the focus's later stanzas for that client must not overtake it. */
+    @Override
+    public StanzaPath pathOf(Stanza stanza, Jid to) {
+        return stanza instanceof Iq iq && iq.id().startsWith(REQUEST_ID_PREFIX) && authentication(iq) != null
+                ? StanzaPath.BROADCAST
+                : ServiceDomainStanzaHandler.super.pathOf(stanza, to);
     }
 
     @Override
@@ -165,17 +174,25 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
             router.route(isGone(reply) ? retry : reply, source);
             return;
         }
-        CompletionStage<Void> answered = recorded.exceptionally(failure -> false)
-                .thenAccept(isStored -> router.route(isStored ? reply : retry, null));
+        CompletionStage<Iq> answer =
+                recorded.handle((isStored, failure) -> failure == null && isStored ? reply : retry);
         if (source instanceof ConnectedPeer focus) {
-            focus.deferOnlyAckUntil(answered);
+            focus.deferAckUntil(answer.thenAcceptAsync(each -> router.route(each, null), focus.loop()));
+        } else {
+            answer.thenAccept(each -> router.route(each, null));
         }
     }
 
-    /** Passes on the account that the focus names in a result. An error does not count, because it may quote the client's request. */
+    /** Returns the element in which a result names an account. An error does not count, because it may quote the client's request. */
+    private static @Nullable Element authentication(Iq reply) {
+        Element conference =
+                reply.type() == Iq.Type.RESULT ? reply.child("conference", JitsiProtocolConstants.FOCUS) : null;
+        return conference != null && conference.attribute("identity") != null ? conference : null;
+    }
+
     private @Nullable CompletionStage<Boolean> recordAuthentication(
             JitsiInstallation installation, Iq reply, FullJid client) {
-        Element conference = reply.isError() ? null : reply.child("conference", JitsiProtocolConstants.FOCUS);
+        Element conference = authentication(reply);
         if (conference != null
                 && Jid.parse(String.valueOf(conference.attribute("identity"))) instanceof BareJid account
                 && Jid.parseWithEncodedTenant(String.valueOf(conference.attribute("room"))) instanceof BareJid room

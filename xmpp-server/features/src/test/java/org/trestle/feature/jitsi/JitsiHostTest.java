@@ -79,6 +79,15 @@ final class JitsiHostTest {
     }
 
     @Test
+    void laterStanzasOfTheFocusDoNotOvertakeItsAnswer() throws Exception {
+        asksFocus(host, Iq.Type.RESULT, ACCOUNT);
+        meet.focus.send(Iq.of(Iq.Type.GET, null, Jid.of("focus." + DOMAIN + "/" + host.jid), "next", conference("")));
+
+        assertHas(ACCOUNT, host.expect());
+        assertEquals("next", host.expect().id());
+    }
+
+    @Test
     void aHostWhoLogsInFromTheLobbyIsSentToTheMeeting() throws Exception {
         join(host, BareJid.of("staff@lobby." + DOMAIN));
         meet.cluster.settle();
