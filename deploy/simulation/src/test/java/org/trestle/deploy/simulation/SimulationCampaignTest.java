@@ -75,16 +75,13 @@ class SimulationCampaignTest {
     /** {@code MovedJidTest} covers the rebind guard, whose races are too rare here, and {@link InstanceSimulationTest} the leases. */
     @ParameterizedTest
     @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
+            mode = EnumSource.Mode.MATCH_NONE,
             names = {
                 "NO_REBIND_GUARD",
                 "NO_LEASE",
                 "NO_LEASE_FENCE",
                 "NO_LEASE_ERRORS",
-                "POOL_PLACES_TWICE",
-                "POOL_FORGETS_CALLS",
-                "POOL_NOT_FENCED",
-                "POOL_FORGETS_ASKER",
+                "POOL_.*",
                 "STANDBY_NOT_CHECKED",
                 "UNREAD_MESSAGES_NOT_RETURNED"
             })
