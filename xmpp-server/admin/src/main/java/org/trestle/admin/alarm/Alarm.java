@@ -60,7 +60,7 @@ public record Alarm(String type, String about, String reason, String description
     /** A configured call bridge tries to connect and is refused. The alarm ends when it connects, or 1 to 10 minutes after its last attempt, depending on how often it has retried. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
 
-    /** A pool has been unable to serve a new call for 15 s, because its instances are drained, gone or not working. */
+    /** A pool has been unable to serve a new call for 15 s: its instances are drained, gone, not working or refuse all calls, or the state is full. */
     public static final String POOL_UNAVAILABLE = "xmppPoolUnavailable";
 
     /** A component that matches no configured call bridge is refused repeatedly. The alarm ends when that bridge is added, or when the component has missed three attempts, at most 10 minutes after the last. */

@@ -135,10 +135,7 @@ final class CallRecord {
                 ? seat == null || !seat.isPresent()
                 : seats().stream().allMatch(each -> each.order == 0)) {
             instance = instance.isEmpty() ? session.instance() : instance;
-            directSessions.merge(
-                    session.key(),
-                    session,
-                    (known, fresh) -> known.instance().equals(fresh.instance()) ? fresh.renewed(now) : fresh);
+            directSessions.merge(session.key(), session, (known, fresh) -> known.followedBy(fresh, now));
         }
     }
 
@@ -401,23 +398,42 @@ final class CallRecord {
             expireRequests(now.minus(CallRecordCleaner.READ_TIME)); // The cleaner does not read an idle room.
         }
         boolean isPrivileged = isPrivileged(sender);
-        int added = key.length() + text.length();
-        int total = added
-                + pending.entrySet().stream()
-                        .mapToInt(
-                                each -> each.getKey().length() + each.getValue().length())
-                        .sum();
-        if (added <= CallSettings.MAX_CHARS && total <= (isPrivileged ? MAX_PENDING_CHARS : CallSettings.MAX_CHARS)) {
-            pending.put(key, text);
-            lastRequest = now;
+        if (addPending(key, text, isPrivileged ? MAX_PENDING_CHARS : CallSettings.MAX_CHARS)) {
             return true;
         }
         // The sender's node may not have known the call yet if its creator is still joining, and has then refused
         // nothing.
-        boolean leavesGap =
-                isPrivileged || (seats.containsKey(sender) && participants().isEmpty());
-        settings.hasGaps |= leavesGap;
-        return leavesGap;
+        Seat seat = seats.get(sender);
+        boolean mayBeCreator = seat != null
+                && seat.state == Seat.State.JOINING
+                && participants().isEmpty()
+                && !settings.isProtected();
+        return (isPrivileged || mayBeCreator) && addPending(key, substituteFor(query), 2 * MAX_PENDING_CHARS);
+    }
+
+    /** Returns a short request that leaves a gap in the settings if it is accepted, because it names no user. */
+    private static String substituteFor(Element query) {
+        return (query.child("destroy", Muc.OWNER) != null
+                        ? Muc.DESTRUCTION
+                        : Muc.adminQuery("nick", "", "affiliation", "none"))
+                .toString();
+    }
+
+    /** Returns false if the request is too large, or if all unanswered ones would exceed the limit. */
+    private boolean addPending(String key, String text, int maxTotalChars) {
+        int added = key.length() + text.length();
+        int total = added
+                + pending.entrySet().stream()
+                        .filter(each -> !each.getKey().equals(key))
+                        .mapToInt(
+                                each -> each.getKey().length() + each.getValue().length())
+                        .sum();
+        if (added > CallSettings.MAX_CHARS || total > maxTotalChars) {
+            return false;
+        }
+        pending.put(key, text);
+        lastRequest = now;
+        return true;
     }
 
     boolean isPending(Jid sender, String id) {

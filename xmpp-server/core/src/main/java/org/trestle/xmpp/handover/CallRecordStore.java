@@ -78,6 +78,10 @@ public final class CallRecordStore {
         return decode(select(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' '), false), Instant.EPOCH);
     }
 
+    static List<CallRecord> readWithIdleRooms(Tables tables, String domain) {
+        return decode(tables.rows(TABLE, domain + ' '), Instant.EPOCH);
+    }
+
     /** Returns the addresses of which only the settings are left. */
     List<Jid> idleRooms() {
         return select(cluster.tables().rows(TABLE), true).stream()

@@ -147,6 +147,18 @@ public final class CallRecorder {
         }
     }
 
+    /** Also forgets a refused request, which the answer to another one with its ID could otherwise confirm. No instance may have received it. */
+    public CompletionStage<?> recordRefusal(Stanza stanza) {
+        onRefused(stanza);
+        Jid to = stanza.to();
+        Jid user = stanza.from();
+        return to != null && user != null && stanza instanceof Iq request
+                ? records.update(
+                                to.bare(), record -> record.onResponse(user, request.id(), false, BridgeInstances.NONE))
+                        .thenCompose(forgotten -> instances.appliedAtBridge(to.domain()))
+                : CompletableFuture.completedFuture(null);
+    }
+
     /**
      * Records a request that may change a call's settings. The sender's node waits for the result before it sends the request, so that the
      * loss of the bridge's node cannot hide the change, and the node that gets the answer knows the request. The result is the error for a request that could not be recorded: the bridge may

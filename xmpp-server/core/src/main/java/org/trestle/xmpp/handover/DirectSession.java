@@ -16,10 +16,18 @@ import org.trestle.protocol.xml.Element;
  *
  * @param sid the ID of a Jingle session (XEP-0166), or an empty string for any other exchange, whose end only silence shows
  * @param requestId the ID of the first stanza while that is unanswered, and otherwise an empty string
+ * @param isFromPeer whether the peer has sent that stanza, so that only the instance can answer it
  * @param isLocal whether the peer is a session of this cluster
  */
 record DirectSession(
-        Jid peer, String sid, Jid address, String requestId, String instance, boolean isLocal, Instant changed) {
+        Jid peer,
+        String sid,
+        Jid address,
+        String requestId,
+        boolean isFromPeer,
+        String instance,
+        boolean isLocal,
+        Instant changed) {
     /** No JID begins with this character, so the keys differ from those of the seats. */
     static final String KEY_PREFIX = "/";
 
@@ -46,7 +54,19 @@ record DirectSession(
     }
 
     DirectSession renewed(Instant now) {
-        return new DirectSession(peer, sid, address, "", instance, isLocal, now);
+        return new DirectSession(peer, sid, address, "", isFromPeer, instance, isLocal, now);
+    }
+
+    boolean isAnsweredBy(String id, boolean isAnswerFromPeer) {
+        return !requestId.isEmpty() && requestId.equals(id) && isFromPeer != isAnswerFromPeer;
+    }
+
+    /** Returns the session after a further request. The side that has offered a Jingle session cannot establish it. */
+    DirectSession followedBy(DirectSession next, Instant now) {
+        if (!instance.equals(next.instance)) {
+            return next;
+        }
+        return isJingle() && !isEstablished() && isFromPeer == next.isFromPeer ? this : next.renewed(now);
     }
 
     boolean hasPeerGone(Cluster cluster) {
@@ -83,6 +103,7 @@ record DirectSession(
         out.writeUTF(sid);
         out.writeUTF(address.toString());
         out.writeUTF(requestId);
+        out.writeBoolean(isFromPeer);
         out.writeUTF(instance);
         out.writeBoolean(isLocal);
         out.writeLong(changed.toEpochMilli());
@@ -94,6 +115,7 @@ record DirectSession(
                 in.readUTF(),
                 Jid.of(in.readUTF()),
                 in.readUTF(),
+                in.readBoolean(),
                 in.readUTF(),
                 in.readBoolean(),
                 Instant.ofEpochMilli(in.readLong()));

@@ -68,7 +68,7 @@ final class DirectSessionRecorder {
                 change(
                         call,
                         peer,
-                        each -> !each.requestId().isEmpty() && each.requestId().equals(stanza.id()),
+                        each -> each.isAnsweredBy(Objects.toString(stanza.id(), ""), peer.equals(stanza.from())),
                         !stanza.isError());
             case EXCHANGE -> onActivity(stanza, address, peer, session);
             default -> null;
@@ -83,7 +83,7 @@ final class DirectSessionRecorder {
         String at = instances.idAt(address, session);
         boolean isKnown = records.findDirectSessions(address.bare(), peer).stream()
                 .anyMatch(each -> each.sid().equals(sid) && each.instance().equals(at));
-        return isKnown || sid.isEmpty() ? null : open(sid, Objects.toString(request.id(), ""), address, peer, session);
+        return isKnown || sid.isEmpty() ? null : open(sid, request, address, peer, session);
     }
 
     private @Nullable CompletableFuture<?> onActivity(Stanza stanza, Jid address, Jid peer, String session) {
@@ -92,12 +92,13 @@ final class DirectSessionRecorder {
         return switch (jingle == null ? "" : Objects.toString(jingle.attribute("action"), "")) {
             case "session-terminate" ->
                 change(address.bare(), peer, each -> each.sid().equals(sid), false);
-            case "", "session-accept" -> open(sid, Objects.toString(stanza.id(), ""), address, peer, session);
+            case "", "session-accept" -> open(sid, stanza, address, peer, session);
             default -> null;
         };
     }
 
-    private @Nullable CompletableFuture<?> open(String sid, String id, Jid address, Jid peer, String session) {
+    private @Nullable CompletableFuture<?> open(String sid, Stanza request, Jid address, Jid peer, String session) {
+        String id = Objects.toString(request.id(), "");
         Jid call = address.bare();
         Seat seat = records.findSeat(call, peer);
         if ((seat != null && seat.isPresent()) || sid.length() > MAX_ID_CHARS || id.length() > MAX_ID_CHARS) {
@@ -121,7 +122,8 @@ final class DirectSessionRecorder {
                 || !additions.tryAcquire(isLocal ? peer.bare().toString() : peer.domain())) {
             return null;
         }
-        DirectSession fresh = new DirectSession(peer, sid, address, id, instances.idAt(call, session), isLocal, now);
+        DirectSession fresh = new DirectSession(
+                peer, sid, address, id, peer.equals(request.from()), instances.idAt(call, session), isLocal, now);
         BooleanSupplier isCurrent = watchService();
         return records.update(call, record -> {
             if (isCurrent.getAsBoolean()) {

@@ -95,9 +95,8 @@ final class EmptyRoomRestoration {
         CallSettings settings = record.settings();
         String name = instances.nameOf(call.domain(), instance);
         boolean isCreated = settings.recreatedOn.contains(name);
-        boolean hasKeptRoom = !isCreated && name.equals(settings.keeperName);
-        if (hasKeptRoom && (settings.hasGaps || (settings.isCreationSeen && record.visitAnswers.containsKey(ENTRY)))) {
-            return List.of(); // The program's storage may be newer than the record.
+        if (settings.hasGaps && !isCreated && name.equals(settings.keeperName)) {
+            return List.of(); // Only the program's storage has the settings.
         }
         if (settings.hasGaps || (isCreated && !settings.isCreationSeen)) {
             throw new IllegalStateException("the cluster has not seen all of its settings");

@@ -140,8 +140,9 @@ public final class HandoverCensus {
             expected.put(participant, new Before(obstacleOf(participant.call, seat), seat.outcomeInstance));
         } else if (seat == null
                 && !waitsForDirectSession(participant.call)
-                && presenceOf(participant).anyMatch(address -> address.resource() != null)) {
-            // Presence for a bare JID, such as a gateway's contact, is usually no join.
+                && presenceOf(participant)
+                        .anyMatch(address -> address.resource() != null || pools.isPool(address.domain()))) {
+            // Presence for a bare JID can be a join. Outside a pool, it is more likely that for a gateway's contact.
             expected.put(participant, new Before(HandoverOutcome.UNRECORDED, BridgeInstances.NONE));
         }
     }

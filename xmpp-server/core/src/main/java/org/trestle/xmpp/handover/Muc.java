@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
@@ -15,6 +14,10 @@ public final class Muc {
     static final String USER = NAMESPACE + "#user";
     static final String ADMIN = NAMESPACE + "#admin";
     static final String OWNER = NAMESPACE + "#owner";
+
+    static final Element DESTRUCTION = Element.of("query", OWNER)
+            .child(Element.of("destroy", OWNER).build())
+            .build();
 
     private Muc() {}
 
@@ -84,9 +87,26 @@ public final class Muc {
         return join.content().hasChild("x", NAMESPACE);
     }
 
-    static boolean isDestruction(Stanza stanza) {
-        Element query = stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? iq.child("query", OWNER) : null;
+    public static boolean isDestruction(Stanza stanza) {
+        Element query = queryOf(stanza);
         return query != null && query.child("destroy", OWNER) != null;
+    }
+
+    /** Returns whether a request declares its room as persistent. */
+    public static boolean makesPersistent(Stanza stanza) {
+        Element query = queryOf(stanza);
+        CallSettings settings = new CallSettings();
+        if (query != null && stanza.from() != null) {
+            settings.accept(stanza.from(), query, nickname -> null);
+        }
+        return settings.isPersistent();
+    }
+
+    /** Returns the element that a {@link CallRecord} keeps of a request. */
+    private static @Nullable Element queryOf(Stanza stanza) {
+        return AddressUse.of(stanza) == AddressUse.ADMINISTRATION
+                ? stanza.children().get(0)
+                : null;
     }
 
     /** Returns the password of a join, or an empty string. */

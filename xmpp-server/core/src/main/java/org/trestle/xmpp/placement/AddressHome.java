@@ -68,6 +68,10 @@ public record AddressHome(
         return new AddressHome(address, owner, standing, hasFailedOn(owner), left, creator, bytes, now, version);
     }
 
+    public AddressHome chargedTo(int next) {
+        return new AddressHome(address, instance, standing, hasFailed, protection, next, recordBytes, used, version);
+    }
+
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeUTF(instance);

@@ -95,18 +95,27 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
         });
     }
 
+    /** Returns whether any of these instances has served a call of this kind in its current session. */
+    public boolean hasServed(List<PoolInstance> pool, CallKind kind) {
+        return pool.stream().anyMatch(each -> of(each.session(), kind).hasServed);
+    }
+
     /**
-     * Returns whether a session has refused its latest new calls, and serves no other kind, whatever the other instances do. Silence does
-     * not count, because a waiting room is silent too.
+     * Returns whether a session has refused its latest new calls, whatever the other instances do. Unless those are joins, which it has
+     * served before, it must serve no other kind. Silence does not count, because a waiting room is silent too.
      */
     public boolean refusesCalls(String session) {
+        Outcomes joins = of(session, CallKind.JOIN);
+        if (joins.hasServed && showsRefusal(joins, CallKind.JOIN)) {
+            return true;
+        }
         List<CallKind> kinds = List.of(CallKind.JOIN, CallKind.JINGLE);
         return kinds.stream().noneMatch(kind -> of(session, kind).equals(Outcomes.HEALTHY))
-                && kinds.stream()
-                        .anyMatch(kind -> of(session, kind).failures.stream()
-                                        .filter(Failure::isRefusal)
-                                        .count()
-                                >= kind.suspiciousFailures);
+                && kinds.stream().anyMatch(kind -> showsRefusal(of(session, kind), kind));
+    }
+
+    private static boolean showsRefusal(Outcomes outcomes, CallKind kind) {
+        return outcomes.failures.stream().filter(Failure::isRefusal).count() >= kind.suspiciousFailures;
     }
 
     /** Returns whether a session has just failed a call of this account. */

@@ -25,9 +25,11 @@ import org.trestle.protocol.stanza.JingleMessageDetector;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.handover.AddressUse;
 import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.handover.ProtectedRoomGuard;
 import org.trestle.xmpp.placement.AddressHome;
 import org.trestle.xmpp.placement.AddressHome.Protection;
@@ -124,6 +126,57 @@ public final class HomeAssigner implements AutoCloseable {
                         .orElse(null);
     }
 
+    private Principal payerOf(Envelope envelope) {
+        StanzaSource source = envelope.source();
+        return priorities.payerOf(envelope.stanza(), envelope.priority(), source == null ? null : source.principal());
+    }
+
+    /** Refuses a stanza that could add to the persistent rooms of a creator that has used up its share. Returns null otherwise. */
+    @Nullable
+    PoolDecision refuseBeyondBudget(Envelope envelope, AddressUse use) {
+        if ((use != AddressUse.JOIN && use != AddressUse.ADMINISTRATION) || !exceedsBudget(envelope, use)) {
+            return null;
+        }
+        return new PoolDecision.Wait(handover.recorder()
+                .recordRefusal(envelope.stanza())
+                .thenCompose(recorded -> CompletableFuture.failedFuture(new StanzaErrorException(TOO_MANY_ROOMS))));
+    }
+
+    private boolean exceedsBudget(Envelope envelope, AddressUse use) {
+        Stanza stanza = envelope.stanza();
+        Jid address = envelope.recipient().bare();
+        AddressHome home = homes.find(address);
+        if (home != null && home.protection() == Protection.PERSISTENT) {
+            return use != AddressUse.JOIN && budget.isExceededBy(home.creator()) && !Muc.isDestruction(stanza);
+        }
+        if (use == AddressUse.JOIN) {
+            // A program can make its rooms persistent by default.
+            return budget.isExceededBy(HomeBudget.creatorOf(payerOf(envelope))) && !handover.hasBegun(address);
+        }
+        Jid sender = stanza.from();
+        return sender != null && !budget.admitsRoom(priorities.principal(sender)) && Muc.makesPersistent(stanza);
+    }
+
+    /**
+     * Updates the size of a persistent room after an accepted request. The user who makes a room persistent pays for it. No stanza waits
+     * for this commit, and the end of the call corrects the size if it fails.
+     */
+    void charge(Jid address, Jid requester) {
+        CallPlacement placement = pools.placements().find(address);
+        if (placement == null) {
+            return;
+        }
+        String owner = placement.instance().name();
+        int payer = HomeBudget.creatorOf(priorities.principal(requester));
+        homes.updateIfOn(address, owner, home -> {
+            AddressHome next = rooms.afterCall(home, owner);
+            if (home.protection() == Protection.PERSISTENT) {
+                return next;
+            }
+            return next.protection() == Protection.PERSISTENT ? next.chargedTo(payer) : home;
+        });
+    }
+
     /** Decides about a stanza for an address without a placement. Returns null if it needs no commit, and goes to {@link #instanceFor}. */
     @Nullable
     PoolDecision assign(Envelope envelope, AddressUse use) {
@@ -131,9 +184,7 @@ public final class HomeAssigner implements AutoCloseable {
         List<PoolInstance> instances = pools.instances(address.domain());
         AddressHome home = homes.find(address);
         PoolInstance current = instanceOf(home, instances);
-        StanzaSource source = envelope.source();
-        Principal payer =
-                priorities.payerOf(envelope.stanza(), envelope.priority(), source == null ? null : source.principal());
+        Principal payer = payerOf(envelope);
         // An exchange may be no call at all, so it is not refused for the lack of a placement.
         boolean isCall = use == AddressUse.EXCHANGE ? placer.hasSpareRoom(payer) : use.needsPlacement();
         Standing standing = use == AddressUse.QUERY ? Standing.QUERIED : Standing.OFFERED;
@@ -145,11 +196,6 @@ public final class HomeAssigner implements AutoCloseable {
             instances = List.of(current);
         } else if (instances.isEmpty() || (home == null && !isCall && !budget.tryAdd(payer))) {
             return null;
-        }
-        if (use == AddressUse.JOIN
-                && (home == null || home.protection() != Protection.PERSISTENT)
-                && !budget.admitsRoom(payer)) {
-            return new PoolDecision.Refuse(TOO_MANY_ROOMS);
         }
         boolean mayBeDraining = !use.beginsCall() && (current == null || !isCall || use == AddressUse.ADMINISTRATION);
         CallPlacer.Reservation reservation = placer.reserve(

@@ -92,10 +92,15 @@ final class HomeBudget implements AutoCloseable {
         return Math.max(MIN_BYTES, Math.min(MAX_BYTES, share));
     }
 
+    /** Persistent rooms count as half of the limit at most, so that they cannot displace the other homes. */
+    private long uncountedBytes(long limit) {
+        return Math.max(0, persistentBytes - limit / 2);
+    }
+
     /** Returns whether a stanza that begins no call may add a home. The budget for placements limits those that do. */
     boolean tryAdd(Principal payer) {
         synchronized (lock) {
-            if (bytes >= limit()) {
+            if (bytes - uncountedBytes(limit()) >= limit()) {
                 return false;
             }
         }
@@ -111,6 +116,17 @@ final class HomeBudget implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns whether a creator's persistent rooms are far beyond what {@link #admitsRoom} allows, because they have grown or were never
+     * declared as persistent. The rooms of other creators do not affect this.
+     */
+    boolean isExceededBy(int creator) {
+        synchronized (lock) {
+            Long own = persistentBytesByCreator.get(creator);
+            return own != null && own > limit() - limit() / 4;
+        }
+    }
+
     /** Returns the idle homes that must be forgotten, in that order. */
     List<AddressHome> excess() {
         long limit = limit();
@@ -123,12 +139,13 @@ final class HomeBudget implements AutoCloseable {
                         .filter(each -> !pools.isPool(each.address().domain()))
                         .toList();
             }
-            if (bytes <= limit - limit / 8) {
+            long uncounted = uncountedBytes(limit);
+            if (bytes - uncounted <= limit - limit / 8) {
                 return List.of();
             }
             all = new ArrayList<>(known.values());
-            excess = bytes - (limit - limit / 4);
-            protectedExcess = protectedBytes - limit / 2;
+            excess = bytes - uncounted - (limit - limit / 4);
+            protectedExcess = protectedBytes - uncounted - limit / 2;
         }
         List<AddressHome> forgotten = new ArrayList<>();
         for (AddressHome each : leastValuableFirst(all)) {

@@ -2,6 +2,7 @@ package org.trestle.xmpp.pool;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -160,15 +161,15 @@ public final class OutlierDetector implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         boolean isStranger = switch (priorities.principal(attempt.caller).type()) {
-            case ACCOUNT, GUEST, COMPONENT -> false;
-            case ANONYMOUS, REMOTE, GATEWAY, UNAUTHENTICATED -> true;
+            case ACCOUNT, COMPONENT -> false;
+            case GUEST, ANONYMOUS, REMOTE, GATEWAY, UNAUTHENTICATED -> true;
         };
         CompletionStage<?> counted = isStranger
                 ? CompletableFuture.completedFuture(null)
                 : count(instance, attempt.kind, attempt.caller, attempt.call, !isSilence);
         return health.watch(counted.thenCompose(done -> {
             // A waiting room is silent too, so silence alone does not part an address from its state.
-            boolean isCertain = !(isSilence || isStranger)
+            boolean isCertain = (!isSilence && showsFailure(attempt, isStranger))
                     || !pools.works(attempt.call.domain(), instance.holder())
                     || isSuspected(instance);
             return pools.homes()
@@ -180,6 +181,21 @@ public final class OutlierDetector implements AutoCloseable {
                                     ? home.failedOn(instance.name())
                                     : home);
         }));
+    }
+
+    /**
+     * Returns whether one refusal may move an address that its instance has served. A working program also refuses a kind of call that it
+     * does not support, and a Jingle session for an absent callee. A stranger never moves a protected room.
+     */
+    private boolean showsFailure(Attempt attempt, boolean isStranger) {
+        if (attempt.kind != CallKind.JOIN) {
+            return false;
+        }
+        List<PoolInstance> pool = pools.instances(attempt.call.domain());
+        boolean hasRooms = handover.isRoom(attempt.call) || pools.health().hasServed(pool, CallKind.JOIN);
+        return isStranger
+                ? hasRooms && handover.protectedRooms().keeperOf(attempt.call) == null
+                : hasRooms || !pools.health().hasServed(pool, CallKind.JINGLE);
     }
 
     /** @param failed the instance that has failed the same request before, or null */

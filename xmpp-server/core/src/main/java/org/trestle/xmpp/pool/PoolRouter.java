@@ -132,8 +132,13 @@ public final class PoolRouter {
         Jid to = envelope.recipient();
         CallPlacement placement = pools.placements().find(to);
         AddressUse use = useOf(envelope.stanza(), to);
+        boolean isResent = wasSent || envelope.mayBeResent();
+        PoolDecision refusal = isResent ? null : homes.refuseBeyondBudget(envelope, use);
+        if (refusal != null) {
+            return refusal;
+        }
         if (placement != null) {
-            return decideByPlacement(placement, envelope.stanza(), use, wasSent || envelope.mayBeResent());
+            return decideByPlacement(placement, envelope.stanza(), use, isResent);
         }
         if (pools.leases().of(to.domain()).holder() != null) {
             return PoolDecision.WAIT; // The bridge has just become a pool, and its running calls are being placed.
@@ -256,7 +261,7 @@ public final class PoolRouter {
         }
         CompletionStage<?> claim = homes.claim(stanza, from.bare(), session);
         if (AddressUse.of(stanza) != AddressUse.JINGLE_INITIATION) {
-            return claim == null && isNext ? handover.recorder().recordResult(stanza, session) : claim;
+            return claim == null && isNext ? recordResult(stanza, from, session) : claim;
         }
         Jid peer = Objects.requireNonNull(stanza.to());
         if (claim == null) {
@@ -268,6 +273,13 @@ public final class PoolRouter {
                     isCurrent.getAsBoolean() ? recordInitiation(stanza, from, peer, session) : null;
             return recorded == null ? CompletableFuture.completedFuture(null) : recorded;
         });
+    }
+
+    private @Nullable CompletionStage<?> recordResult(Stanza stanza, Jid address, String session) {
+        CompletionStage<?> recorded = handover.recorder().recordResult(stanza, session);
+        return recorded == null
+                ? null
+                : recorded.thenRun(() -> homes.charge(address, Objects.requireNonNull(stanza.to())));
     }
 
     private @Nullable CompletionStage<Void> recordInitiation(Stanza request, Jid address, Jid peer, String session) {

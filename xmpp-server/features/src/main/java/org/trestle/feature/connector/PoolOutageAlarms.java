@@ -8,6 +8,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolOutage;
 
@@ -50,9 +51,11 @@ final class PoolOutageAlarms implements AlarmTracker.Source {
     }
 
     private static Alarm alarm(String address, PoolOutage outage) {
-        String remedy = outage == PoolOutage.ALL_DRAINED
-                ? "start another instance, or run \"xmpp callbridge undrain " + address + " <instance>\""
-                : "check its programs and their connectors";
+        String remedy = switch (outage) {
+            case ALL_DRAINED -> "start another instance, or run \"xmpp callbridge undrain " + address + " <instance>\"";
+            case STATE_FULL -> StateBudgets.STATE_ROOMS.remedy();
+            case NO_INSTANCE, NONE_READY, ALL_REFUSING -> "check its programs and their connectors";
+        };
         return new Alarm(
                 Alarm.POOL_UNAVAILABLE,
                 address,

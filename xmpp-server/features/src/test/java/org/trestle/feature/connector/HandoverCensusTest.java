@@ -73,6 +73,18 @@ final class HandoverCensusTest extends CallProgramsFixture {
     }
 
     @Test
+    void anUnrecordedJoinAtABareJidIsForeseenInAPool() throws Exception {
+        start("a", FakeCallProgram.Kind.SIMPLE);
+        Peer ann = cluster.node(0).client("ann", "desk");
+        peers.add(ann);
+        ann.send(Presence.of(
+                Presence.Type.AVAILABLE, null, CALL, Element.of("x", MUC).build()));
+        pass(1);
+        setHandover(true);
+        assertEquals(List.of(HandoverOutcome.UNRECORDED), obstacles(true));
+    }
+
+    @Test
     void aCallThatEndsWithItsInstanceIsCounted() throws Exception {
         setHandover(true);
         start("a", FakeCallProgram.Kind.SIMPLE);

@@ -171,9 +171,13 @@ abstract class PoolFixture {
     }
 
     void shrinkState() throws Exception {
+        shrinkState(16 << 20);
+    }
+
+    void shrinkState(int bytes) throws Exception {
         Change.Builder smallState = Change.of();
         cluster.nodes.forEach(each -> smallState.put(
-                "cluster", "memory/" + each.id, String.valueOf(16 << 20).getBytes(UTF_8)));
+                "cluster", "memory/" + each.id, String.valueOf(bytes).getBytes(UTF_8)));
         TestCluster.await(cluster.node(0).tables().commit(smallState.build()));
     }
 

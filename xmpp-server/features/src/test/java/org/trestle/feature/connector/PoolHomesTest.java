@@ -18,6 +18,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
@@ -120,6 +121,47 @@ final class PoolHomesTest extends PoolFixture {
         }
         pass(4);
         assertEquals(PoolReport.State.DRAINED, reportOf(owner).state());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCallerCannotEstablishItsOwnJingleCall(boolean isResult) throws Exception {
+        startWorkingPool("a");
+        Instance only = instances.get(0);
+        only.answers = false;
+        Peer ann = user("ann");
+        Iq offer = jingle(null, call("n"), "session-initiate");
+        ann.send(offer);
+        ann.send(
+                isResult
+                        ? Iq.of(Iq.Type.RESULT, null, call("n"), offer.id(), CUSTOM)
+                        : jingle(null, call("n"), "session-accept"));
+        pass(1);
+        drain(only);
+        pass(85);
+        assertEquals(PoolReport.State.DRAINED, reportOf(only).state());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCallThatAWorkingGatewayRefusesMovesNoAddress(boolean isJingle) throws Exception {
+        startWorkingPool("a", "b");
+        Peer ann = user("ann");
+        ann.send(jingle(null, call("n"), "session-initiate"));
+        pass(1);
+        Instance home = ownerOf("n");
+        ann.send(jingle(null, call("n"), "session-terminate"));
+        pass(1);
+        home.refusal = StanzaError.Condition.SERVICE_UNAVAILABLE;
+        Peer eve = user("eve");
+        for (int i = 0; i < 2; i++) {
+            eve.send(
+                    isJingle
+                            ? jingle(null, call("n"), "session-initiate")
+                            : Presence.of(Presence.Type.AVAILABLE, null, Jid.of(call("n") + "/eve"), JOIN));
+            pass(2);
+        }
+        assertEquals(home, ownerOf("n"));
     }
 
     @Test

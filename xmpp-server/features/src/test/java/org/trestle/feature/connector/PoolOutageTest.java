@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.stanza.StanzaError;
@@ -32,5 +33,25 @@ final class PoolOutageTest extends PoolFixture {
         only.answers = true;
         join(user("late"), "late");
         assertNull(PoolOutage.of(pools, BRIDGE));
+    }
+
+    @Test
+    void anEarlierJingleCallDoesNotHideRefusedJoins() throws Exception {
+        startWorkingPool("a");
+        user("ann").send(jingle(null, call("n"), "session-initiate"));
+        join(user("ben"), "served");
+        instances.get(0).refusal = StanzaError.Condition.SERVICE_UNAVAILABLE;
+        for (int i = 0; i < 3; i++) {
+            join(user("caller" + i), "call" + i);
+        }
+        assertEquals(PoolOutage.ALL_REFUSING, PoolOutage.of(pools, BRIDGE));
+    }
+
+    @Test
+    void aFullShareOfTheStateIsAnOutage() throws Exception {
+        startWorkingPool("a");
+        join(user("ann"), "call");
+        shrinkState(1024);
+        assertEquals(PoolOutage.STATE_FULL, PoolOutage.of(pools, BRIDGE));
     }
 }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -127,6 +129,36 @@ final class PoolOutlierTest extends PoolFixture {
         }
         assertEquals(4, broken.joins().size());
         assertFalse(isSuspected());
+    }
+
+    @Test
+    void guestsCauseNoSuspicion() throws Exception {
+        cluster.openToTemporaryUsers(TestCluster.DOMAIN);
+        for (int i = 0; i < 4; i++) {
+            TestCluster.await(cluster.node(0)
+                    .accounts
+                    .addGuest(
+                            "guest" + i + "@" + TestCluster.DOMAIN,
+                            "password",
+                            Instant.now().plus(Duration.ofDays(1))));
+            join(user("guest" + i), "n" + i);
+        }
+        assertEquals(4, broken.joins().size());
+        assertFalse(isSuspected());
+    }
+
+    @Test
+    void theRetryOfAStrangerLeavesAnUnprotectedAddressThatHasBeenServed() throws Exception {
+        cluster.openToTemporaryUsers(TestCluster.DOMAIN);
+        Peer stranger = user(AnonymousUsernames.next());
+        broken.refusal = null;
+        join(stranger, "n");
+        leave(stranger, "n");
+        broken.refusal = Condition.SERVICE_UNAVAILABLE;
+        join(stranger, "n");
+        assertEquals(broken, ownerOf("n"));
+        join(stranger, "n");
+        assertEquals(healthy, ownerOf("n"));
     }
 
     @Test

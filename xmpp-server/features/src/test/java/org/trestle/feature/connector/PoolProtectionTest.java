@@ -1,6 +1,8 @@
 package org.trestle.feature.connector;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,10 +16,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.handover.ProtectedRooms;
 import org.trestle.xmpp.placement.AddressHome;
 
 /** A protected room of a pool never opens without its protection, also if it moves while it is empty. */
@@ -83,15 +88,40 @@ final class PoolProtectionTest extends PoolFixture {
     }
 
     @Test
-    void aRestartedInstanceKeepsWhatItHasStored() throws Exception {
+    void aRestartedInstanceWithOutdatedStorageGetsThePasswordAndTheBans() throws Exception {
         protect("1");
         leave(ann, "room");
         first.stop();
         Instance restarted = start("a");
-        restarted.room.config.putAll(first.room.config);
+        restarted.room.config.put("persistentroom", "1");
         restarted.room.affiliations.putAll(Map.of("ann", "owner", "eve", "member"));
 
-        assertAnswer(eve, "sesame", "member");
+        assertAnswer(eve, "sesame", "forbidden");
+        assertAnswer(ben, "guess", "not-authorized");
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOversizedRequestLeavesNoGapUnlessItIsAccepted(boolean isFromOwner) throws Exception {
+        protect("1");
+        leave(ann, "room");
+        assertAnswer(eve, "sesame", "forbidden");
+        first.room.refusesRequests = true;
+        ask(isFromOwner ? ann : eve, "admin", "<item><reason>" + "x".repeat(17_000) + "</reason></item>");
+        first.stop();
+
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    @Test
+    void anOversizedRequestThatIsAcceptedClosesTheRoom() throws Exception {
+        protect("1");
+        configure("roomdesc", "x".repeat(17_000));
+        leave(ann, "room");
+        first.stop();
+
+        assertAnswer(ben, "sesame", "has not seen all of its settings");
     }
 
     @ParameterizedTest
@@ -146,7 +176,12 @@ final class PoolProtectionTest extends PoolFixture {
     void aRoomWithAnIncompleteRecordStaysClosed() throws Exception {
         protect("1");
         configure("roomdesc", "x".repeat(9000));
+        ProtectedRooms rooms = new ProtectedRooms(pools, List.of(BRIDGE));
+        assertEquals(List.of(call("room")), rooms.all());
+        assertEquals(List.of(), rooms.dependingOn("a"));
         configure("roomname", "x".repeat(9000));
+        assertEquals(List.of(call("room")), rooms.dependingOn("a"));
+        assertEquals(List.of(), rooms.dependingOn("b"));
         leave(ann, "room");
         first.stop();
 
@@ -177,6 +212,66 @@ final class PoolProtectionTest extends PoolFixture {
         join(ann, "another");
         assertTrue(received(ann).contains("cannot remember another room"));
         assertAnswer(ann, "sesame", "owner");
+    }
+
+    @Test
+    void aUsedUpShareRefusesOnlyFurtherPersistentRooms() throws Exception {
+        shrinkState();
+        protect("");
+        leave(ann, "room");
+        pass(40);
+        first.room = null;
+        second.room = null;
+        int accepted = 0;
+        for (int i = 0; i < 32; i++) {
+            eve.send(new Message(Message.Type.CHAT, call("own" + i), null, "m", null, Payload.of(JOIN)));
+            accepted += submit(eve, "own" + i, "1", 15_000) ? 1 : 0;
+        }
+        assertTrue(accepted > 20 && accepted < 30, accepted + " rooms");
+
+        join(eve, "temporary");
+        assertTrue(submit(eve, "temporary", "0", 1));
+        assertTrue(submit(eve, "own0", "1", 15_001));
+        assertTrue(submit(ben, "first", "1", 1) && submit(ben, "second", "1", 1));
+
+        // The answer to another request with its ID does not confirm a refused one.
+        assertFalse(submit(eve, "refused", "1", 1));
+        eve.send(Iq.of(Iq.Type.GET, null, call("refused"), "q" + requests, JOIN));
+        pass(1);
+        assertEquals(
+                AddressHome.Protection.NONE, pools.homes().find(call("refused")).protection());
+    }
+
+    @Test
+    void persistentRoomsBeyondTheBudgetDisplaceNothingAndCannotGrow() throws Exception {
+        protect("");
+        leave(ann, "room");
+        pass(40);
+        first.room = null;
+        second.room = null;
+        assertTrue(submit(eve, "own", "1", 1));
+        pass(40);
+        AddressHome home = pools.homes().find(call("own"));
+        TestCluster.await(pools.homes().putIfIdle(home.afterCall("a", home.protection(), 17 << 20, home.used())));
+        pass(7);
+
+        assertNotNull(pools.homes().find(call("room")));
+        assertFalse(submit(eve, "own", "1", 2));
+        assertTrue(submit(ben, "first", "1", 1));
+        join(ben, "call");
+        assertNotNull(pools.placements().find(call("call")));
+    }
+
+    /** Returns whether the form is accepted. */
+    private boolean submit(Peer sender, String room, String persistent, int chars) throws Exception {
+        sender.inbox.clear();
+        Element query = Element.parse("""
+                <query xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' type='submit'>
+                <field var='muc#roomconfig_persistentroom'><value>%s</value></field>
+                <field var='muc#roomconfig_roomdesc'><value>%s</value></field></x></query>""".formatted(persistent, "x".repeat(chars)));
+        sender.send(Iq.of(Iq.Type.SET, null, call(room), "q" + ++requests, query));
+        pass(1);
+        return !sender.next().isError();
     }
 
     private Instance start(String name) throws Exception {
