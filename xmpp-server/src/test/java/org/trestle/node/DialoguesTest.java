@@ -196,6 +196,14 @@ final class DialoguesTest {
             case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
             case "the pool cb1 has a persistent room" -> new FakePool(node.cluster()).addEmptyRooms();
+            case "alice is in a call of cb1" ->
+                node.cluster()
+                        .directory()
+                        .bind(
+                                "alice@example.com",
+                                "desk",
+                                "alice",
+                                FakePool.directedPresence("standup@cb1.example.com/alice"));
             case "the calls of media2 have ended" -> new FakePool(node.cluster()).endCallsOf("media2");
             case "media1 reads slowly" -> new FakePool(node.cluster()).slowDown("media1");
             case "further connectors of cb1 wait or are refused" ->

@@ -59,9 +59,9 @@ final class FakePool {
         cluster.tables().watch("callbridge-drains", (before, after) -> CompletableFuture.runAsync(this::moveCalls));
     }
 
-    /** Leaves a persistent room and a temporary one without participants. */
+    /** Leaves one room of each kind without participants. */
     void addEmptyRooms() {
-        for (AddressHome.Protection each : List.of(AddressHome.Protection.PERSISTENT, AddressHome.Protection.NONE)) {
+        for (AddressHome.Protection each : AddressHome.Protection.values()) {
             AddressHome home = AddressHome.of(Jid.of(each + "@" + DOMAIN), "media1", 0, timers.now());
             await(new AddressHomeStore(cluster.tables()).putIfIdle(home.afterCall("media1", each, 0, timers.now())));
         }
@@ -137,7 +137,7 @@ final class FakePool {
     }
 
     /** Returns the attributes of an available session with one directed presence; see {@code SessionAvailabilityCodec}. */
-    private static byte[] directedPresence(String address) {
+    static byte[] directedPresence(String address) {
         byte[] text = address.getBytes(UTF_8);
         return ByteBuffer.allocate(text.length + 7)
                 .put(new byte[3])

@@ -108,8 +108,9 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
                         BridgeInstanceCommands::status),
                 CommandDefinition.change(
                         "xmpp callbridge switch",
-                        "<name> [--to INSTANCE] [--wait TIME]",
-                        "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 12s",
+                        "<name> [--to INSTANCE] [--wait TIME] [--force]",
+                        "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 12s;"
+                                + " --force: also if the handover removes participants",
                         BridgeInstanceCommands::switchOver),
                 CommandDefinition.change(
                         "xmpp callbridge retire-standby",
@@ -341,19 +342,27 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         boolean isComponent = ConnectorLeases.isComponent(address);
         HandoverCensus census =
                 new HandoverCensus(pools, isComponent && former != null ? Set.of(former.session()) : Set.of());
+        boolean losesCalls = isComponent
+                && !callBridges.hasHandover(ComponentAddresses.presumedNameOf(address, callBridges::isComponent));
+        HandoverConfirmation handover = new HandoverConfirmation(census);
+        String losses = losesCalls || request.has("--force") ? null : handover.foreseeableLosses();
+        if (losses != null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "switching " + address + " would remove " + losses
+                            + "; try again when they have left, or add --force; nothing was changed");
+        }
         String target =
                 new InstanceSwitch(leases, timers, this, address, census).run(request.option("--to"), timeout, request);
         String switched = target + " is now the active instance of " + address;
-        if (isComponent
-                && !callBridges.hasHandover(ComponentAddresses.presumedNameOf(address, callBridges::isComponent))) {
+        if (losesCalls) {
             int removed = census.update().total();
             return removed == 0
                     ? Confirmation.of(switched)
                     : Confirmation.of(
                             switched, "participants who must join again, because the handover is off: " + removed);
         }
-        HandoverReport report =
-                new HandoverConfirmation(census).await(request, switched, "check the log of the program on " + target);
+        HandoverReport report = handover.await(request, switched, "check the log of the program on " + target);
         Lease.Holder holder = leases.of(address).holder();
         if (holder == null || !holder.instance().name().equals(target)) {
             throw new ConsoleException(

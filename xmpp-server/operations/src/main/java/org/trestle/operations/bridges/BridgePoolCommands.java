@@ -2,17 +2,20 @@ package org.trestle.operations.bridges;
 
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -20,6 +23,7 @@ import org.trestle.cluster.api.ReadSet;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.drain.DrainCommands;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -31,7 +35,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
-import org.trestle.xmpp.placement.AddressHome;
+import org.trestle.xmpp.handover.ProtectedRooms;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
 
@@ -41,6 +45,7 @@ public final class BridgePoolCommands implements Subsystem {
     private static final String MOVE = "--move";
     private static final String FORCE = "--force";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final int MAX_NAMED_ROOMS = 5;
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -70,8 +75,9 @@ public final class BridgePoolCommands implements Subsystem {
         return List.of(
                 CommandDefinition.transaction(
                         "xmpp callbridge pool",
-                        "<name> <on|off>",
-                        "sets whether all instances of a call bridge are active and share its calls; each needs a connector",
+                        "<name> <on|off> [--force]",
+                        "sets whether all instances of a call bridge are active and share its calls; each needs a connector;"
+                                + " --force: also if rooms lose their protection",
                         BridgePoolCommands::setPool),
                 CommandDefinition.changingValue(
                         BridgePoolCommands::drains,
@@ -121,7 +127,8 @@ public final class BridgePoolCommands implements Subsystem {
             default -> throw new ConsoleException("the pool must be on or off; nothing was changed");
         };
         String name = bridgeOf(request);
-        if (isPool != callBridges.isPool(name)) {
+        boolean wasPool = callBridges.isPool(name);
+        if (isPool != wasPool) {
             for (String address : addressesOf(name)) {
                 if (isPool) {
                     requireConnectors(address);
@@ -130,32 +137,38 @@ public final class BridgePoolCommands implements Subsystem {
                 }
             }
         }
-        long persistentRooms = isPool ? 0 : ReadSet.untracked(() -> persistentRoomsAt(addressesOf(name)));
+        List<Jid> rooms = !isPool && wasPool ? new ProtectedRooms(pools, addressesOf(name)).all() : List.of();
+        if (!rooms.isEmpty() && !request.has(FORCE)) {
+            throw conflict("these rooms could open without their passwords and bans: " + describe(rooms)
+                    + "; copy those that still exist into the storage of every instance, and run \"xmpp callbridge pool "
+                    + name + " off " + FORCE + "\"");
+        }
         Await.appliedEverywhere(cluster, callBridges.setPool(name, isPool));
         awaitLeases(name, isPool);
-        if (!isPool) {
-            String single = "callbridge " + name + " has one active instance; any others connect again as its standbys";
-            return persistentRooms == 0
-                    ? Confirmation.of(single)
-                    : Confirmation.of(
-                            single,
-                            "the cluster no longer restores its persistent rooms (" + persistentRooms
-                                    + "); copy them into the storage of every instance, or they lose their passwords and bans");
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                isPool
+                        ? "the instances of callbridge " + name + " share its calls"
+                        : "callbridge " + name + " has one active instance; any others connect again as its standbys");
+        if (!rooms.isEmpty()) {
+            lines.add("the cluster no longer restores the passwords and bans of " + describe(rooms));
         }
-        String shared = "the instances of callbridge " + name + " share its calls";
-        return callBridges.hasHandover(name)
-                ? Confirmation.of(shared)
-                : Confirmation.of(
-                        shared,
-                        "the calls of a failed instance end, unless you run \"xmpp callbridge handover " + name
-                                + " on\"");
+        if (isPool && !wasPool) {
+            lines.add("an existing persistent room can open on any instance, so it must be in the storage of each");
+        }
+        if (isPool && !callBridges.hasHandover(name)) {
+            lines.add(
+                    "the calls of a failed instance end, unless you run \"xmpp callbridge handover " + name + " on\"");
+        }
+        return new Confirmation(lines);
     }
 
-    private long persistentRoomsAt(List<String> addresses) {
-        return pools.homes().all().stream()
-                .filter(home -> home.protection() == AddressHome.Protection.PERSISTENT
-                        && addresses.contains(home.address().domain()))
-                .count();
+    private static String describe(List<Jid> rooms) {
+        return rooms.stream()
+                        .limit(MAX_NAMED_ROOMS)
+                        .map(each -> TerminalEscaper.of(each.toString()))
+                        .collect(Collectors.joining(", "))
+                + (rooms.size() > MAX_NAMED_ROOMS ? " and " + (rooms.size() - MAX_NAMED_ROOMS) + " more" : "");
     }
 
     private void requireConnectors(String address) throws ConsoleException {
@@ -245,7 +258,18 @@ public final class BridgePoolCommands implements Subsystem {
         }
         String drained = target.description() + " has no calls, and can be stopped";
         HandoverReport report = handover.await(request, drained, "check the logs of the other instances");
-        return report.total() == 0 ? Confirmation.of(drained, undo) : Confirmation.of(drained, report.summary(), undo);
+        List<String> lines = new ArrayList<>(List.of(drained));
+        if (report.total() > 0) {
+            lines.add(report.summary());
+        }
+        List<Jid> rooms = new ProtectedRooms(pools, addressesOf(target.bridge())).dependingOn(target.instance());
+        if (!rooms.isEmpty()) {
+            lines.add(
+                    "these rooms may stay closed until it is undrained, because the cluster has not seen all of their settings: "
+                            + describe(rooms));
+        }
+        lines.add(undo);
+        return new Confirmation(lines);
     }
 
     /** Returns false if the operator has stopped waiting. */
