@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -126,6 +127,35 @@ final class CustodyTest extends SmallMemoryCluster {
         expectOnlyAtGateway("first", "second", "third");
         lose(0);
         assertNull(gateway.next());
+    }
+
+    /** The first node discards the session's first stanza after the move. The second one stays behind that of another sender. */
+    @Test
+    void aSessionThatReturnsDoesNotReviveWhatItHasLeftInAQueue() throws Exception {
+        gateway.breakConnection();
+        Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
+        send(sender, GATEWAY, "first");
+        var loop = sender.endpoint().loop();
+        track(Peer.bind(cluster.node(0), loop, BareJid.of("carol@" + TestCluster.DOMAIN), null))
+                .chat(GATEWAY, "other");
+        cluster.settle();
+        send(sender, GATEWAY, "second");
+        Peer moved = resume(sender, 1, resumptionId);
+        pass(1);
+        Peer returned = track(new Peer(loop, sender.jid.bare()));
+        moved.resume(cluster.node(0), returned, resumptionId, 0);
+        cluster.settle();
+        send(returned, GATEWAY, "third");
+        assertAcknowledged(Sender.RESUMABLE_CLIENT, returned);
+        cluster.node(1).dropsFrames = frame -> true;
+        gateway = track(cluster.node(0).component("cb1"));
+        cluster.settle();
+
+        List<String> bodies = gateway.inbox.stream()
+                .map(each -> each.children().get(0).text())
+                .filter(body -> !body.equals("other"))
+                .toList();
+        assertEquals(List.of("first", "second", "third"), bodies);
     }
 
     /** The former node is the first to reach the gateway. */

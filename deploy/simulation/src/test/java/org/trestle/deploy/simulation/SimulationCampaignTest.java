@@ -100,13 +100,13 @@ class SimulationCampaignTest {
     /** Returns a seed that has found a rare defect. It only saves time, and a change of the server may make it miss. */
     private static long firstSeedOf(Defect defect) {
         return switch (defect) {
-            case NO_COMMIT_FENCE -> 1076;
-            case NO_REFUSAL_WAIT -> 303;
-            case FILTER_MOVES_NEWEST_BLOCK -> 419;
-            case BROKEN_LINK_DROPS_STANDBY -> 731;
-            case FETCH_TIMEOUT_ENDS_SESSION -> 366;
-            case PRESENCE_NOT_REPLAYED -> 820;
-            case MOVE_FORGETS_DIRECTED_PRESENCE -> 563;
+            case NO_COMMIT_FENCE -> 4788;
+            case NO_REFUSAL_WAIT -> 479;
+            case FILTER_MOVES_NEWEST_BLOCK -> 643;
+            case BROKEN_LINK_DROPS_STANDBY -> 1099;
+            case FETCH_TIMEOUT_ENDS_SESSION -> 1646;
+            case PRESENCE_NOT_REPLAYED -> 980;
+            case MOVE_FORGETS_DIRECTED_PRESENCE -> 595;
             default -> 1;
         };
     }

@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.QueueTicket;
 
@@ -85,6 +86,17 @@ final class WaitingStanza implements QueueTicket {
     @Nullable
     BufferedRecipient session() {
         return session;
+    }
+
+    /**
+     * Returns whether an earlier endpoint of this sender has left the stanza to a replay. A component's queue discards it, and may have
+     * discarded its predecessors already.
+     */
+    boolean isLeftToReplayBy(Endpoint sender) {
+        return session == null
+                && envelope.source() instanceof Endpoint earlier
+                && !earlier.equals(sender)
+                && earlier.willResend();
     }
 
     /** Returns whether the stanza still waits. A queue notices its receipts only when it is asked. */

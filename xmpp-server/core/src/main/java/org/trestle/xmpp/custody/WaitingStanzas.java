@@ -182,6 +182,7 @@ public final class WaitingStanzas {
                 }
             }
         }
+        all.removeIf(each -> each.isLeftToReplayBy(sender));
         all.sort(Comparator.comparingLong(WaitingStanza::number));
         return all;
     }
