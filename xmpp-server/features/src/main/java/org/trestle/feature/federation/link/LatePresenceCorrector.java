@@ -1,9 +1,14 @@
 package org.trestle.feature.federation.link;
 
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -15,6 +20,8 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * session has long replaced from its next node, and only the stanzas of one sequence have an order. Confined to the event loop.
  */
 final class LatePresenceCorrector {
+    private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
     private final OutboundLinkDependencies services;
     private final RemotePresenceRecipients recipients;
 
@@ -38,12 +45,25 @@ final class LatePresenceCorrector {
             if (presence.to() instanceof BareJid to
                     && (stanza.originalSequenceId() != null
                             || recipients.hasOtherSequence(from, to, stanza.sequenceId()))) {
-                services.cluster
-                        .tables()
-                        .barrier()
+                Retry.within(
+                                services.federation.endpoints().timers(),
+                                Retry.PAUSE,
+                                MAX_WAIT,
+                                this::catchUp,
+                                any -> true)
                         .whenComplete((done, failure) -> services.federation.execute(() -> probeIfAvailable(from, to)));
             }
         }
+    }
+
+    /** Fails while this node is fenced, because the other nodes would ignore its probe. */
+    private CompletionStage<Boolean> catchUp() {
+        return services.cluster
+                .tables()
+                .barrier()
+                .thenCompose(done -> services.cluster.serving()
+                        ? CompletableFuture.completedFuture(true)
+                        : CompletableFuture.failedFuture(new ClusterUnavailableException("this node is fenced")));
     }
 
     private void probeIfAvailable(FullJid from, Jid to) {
