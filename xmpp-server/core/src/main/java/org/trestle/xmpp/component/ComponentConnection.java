@@ -23,7 +23,6 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
-import org.trestle.xmpp.pool.RequestTags;
 import org.trestle.xmpp.stream.StanzaWrittenListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
@@ -288,14 +287,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     protected boolean write(Stanza routed, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
-        Stanza stanza = connector == null ? routed : RequestTags.remove(routed, sessionId);
+        Stanza stanza = connector == null ? routed : components.poolRouter().asWritten(routed, sessionId);
         if (connector != null) {
             connector.announce(origin);
         }
         if (!super.write(stanza, source, copy, origin)) {
             return false;
         }
-        unwritten.add(stanza, origin);
+        unwritten.add(routed, origin);
         if (hasLease) {
             components.poolRouter().onDelivered(stanza, sessionId);
         }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -56,6 +57,23 @@ public final class CallRecorder {
     /** See {@link DirectSessionRecorder#watchService}. */
     public BooleanSupplier watchService() {
         return directSessions.watchService();
+    }
+
+    /** Returns a stanza as a connector must get it; see {@link ChangeTags}. */
+    public Stanza tagged(Stanza stanza) {
+        if (!(stanza instanceof Iq request && request.isRequest()) || !usesTags()) {
+            return stanza;
+        }
+        return changesSettings(request) ? ChangeTags.withId(request, idOf(request)) : ChangeTags.escape(request);
+    }
+
+    private boolean usesTags() {
+        return instances.pools().cluster().level() >= Cluster.LEVEL_CHANGE_TAGS;
+    }
+
+    /** Returns the ID of the bridge's answer to a change. The handover's own requests are recognized by theirs. */
+    private String idOf(Iq change) {
+        return usesTags() && !change.id().startsWith(CallReplay.ID_PREFIX) ? ChangeTags.idOf(change) : change.id();
     }
 
     /** Notes a stanza that an endpoint has accepted for its peer. */
@@ -134,7 +152,7 @@ public final class CallRecorder {
     }
 
     /** Notes a stanza that the server has refused. The directed presence of a join would otherwise count as a participant. */
-    void onRefused(Stanza stanza) {
+    public void onRefused(Stanza stanza) {
         Jid to = stanza.to();
         Jid user = stanza.from();
         if (to != null && user != null && AddressUse.of(stanza) == AddressUse.JOIN && admitsSeat(user)) {
@@ -145,18 +163,6 @@ public final class CallRecorder {
                 }
             });
         }
-    }
-
-    /** Also forgets a refused request, which the answer to another one with its ID could otherwise confirm. No instance may have received it. */
-    public CompletionStage<?> recordRefusal(Stanza stanza) {
-        onRefused(stanza);
-        Jid to = stanza.to();
-        Jid user = stanza.from();
-        return to != null && user != null && stanza instanceof Iq request
-                ? records.update(
-                                to.bare(), record -> record.onResponse(user, request.id(), false, BridgeInstances.NONE))
-                        .thenCompose(forgotten -> instances.appliedAtBridge(to.domain()))
-                : CompletableFuture.completedFuture(null);
     }
 
     /**
@@ -174,7 +180,7 @@ public final class CallRecorder {
         if (known == null && !records.isUpdating(call) && !instances.pools().hasHomes(call.domain())) {
             return null;
         }
-        boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, request.id()));
+        boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, idOf(request)));
         return isFree || admits(sender)
                 ? record(request, call, sender)
                         .thenCompose(isRecorded ->
@@ -195,7 +201,7 @@ public final class CallRecorder {
 
     private CompletionStage<Boolean> record(Iq request, Jid call, Jid sender) {
         Element query = request.children().get(0);
-        String id = request.id();
+        String id = idOf(request);
         // An update that the store discards marks the record as incomplete, so its request may proceed too.
         AtomicBoolean mayProceed = new AtomicBoolean(true);
         return records.update(call, record -> mayProceed.set(record.onRequest(sender, id, query)))
@@ -203,14 +209,18 @@ public final class CallRecorder {
     }
 
     /**
-     * Notes a stanza that a peer has sent. A connector resends it through another node unless its effect has been committed. Returns
-     * false if the stanza answers a request of the handover, and must not be routed.
+     * Notes a stanza that a peer has sent. A connector resends it through another node unless its effect has been committed. Returns the
+     * stanza as it is routed, or null if it answers a request of the handover.
      */
-    public boolean onReceived(Stanza stanza, Endpoint sender) {
+    public @Nullable Stanza onReceived(Stanza stanza, Endpoint sender) {
         Jid from = stanza.from();
         Jid user = stanza.to();
-        if (from == null || user == null || !isRecorded(sender, from)) {
-            return true;
+        if (from == null || user == null || !ConnectorSessions.isSession(sender.sessionId())) {
+            return stanza;
+        }
+        Stanza untagged = ChangeTags.remove(stanza);
+        if (!isRecorded(sender, from)) {
+            return untagged;
         }
         CompletableFuture<?> committed = null;
         OwnerVisit visit = visitOf(from.bare(), user);
@@ -228,9 +238,9 @@ public final class CallRecorder {
         }
         deferAck(sender, committed);
         if (isRouted) {
-            deferAck(sender, directSessions.onStanza(stanza, from, user, sender.sessionId()));
+            deferAck(sender, directSessions.onStanza(untagged, from, user, sender.sessionId()));
         }
-        return isRouted;
+        return isRouted ? untagged : null;
     }
 
     private static void deferAck(Endpoint sender, @Nullable CompletableFuture<?> committed) {

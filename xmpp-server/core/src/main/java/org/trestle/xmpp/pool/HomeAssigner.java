@@ -25,7 +25,6 @@ import org.trestle.protocol.stanza.JingleMessageDetector;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
-import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.handover.AddressUse;
 import org.trestle.xmpp.handover.BridgeHandover;
@@ -137,9 +136,8 @@ public final class HomeAssigner implements AutoCloseable {
         if ((use != AddressUse.JOIN && use != AddressUse.ADMINISTRATION) || !exceedsBudget(envelope, use)) {
             return null;
         }
-        return new PoolDecision.Wait(handover.recorder()
-                .recordRefusal(envelope.stanza())
-                .thenCompose(recorded -> CompletableFuture.failedFuture(new StanzaErrorException(TOO_MANY_ROOMS))));
+        handover.recorder().onRefused(envelope.stanza());
+        return new PoolDecision.Refuse(TOO_MANY_ROOMS);
     }
 
     private boolean exceedsBudget(Envelope envelope, AddressUse use) {

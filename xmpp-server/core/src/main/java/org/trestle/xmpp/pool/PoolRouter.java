@@ -235,6 +235,11 @@ public final class PoolRouter {
         return admission.isDone() ? new PoolDecision.Send(session) : new PoolDecision.Wait(admission);
     }
 
+    /** Returns a stanza with the ID under which a connector's session must get it. */
+    public Stanza asWritten(Stanza routed, String session) {
+        return handover.recorder().tagged(RequestTags.remove(routed, session));
+    }
+
     /** Notes a stanza that is written to a connector's session. */
     public void onDelivered(Stanza stanza, String session) {
         Jid to = stanza.to();

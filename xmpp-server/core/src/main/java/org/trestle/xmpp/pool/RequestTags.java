@@ -9,7 +9,7 @@ import org.trestle.protocol.stanza.Stanza;
  * help. The ID of any other gets a tag that names the instance's session, so no node has to remember it, and equal IDs of two instances
  * stay apart. The program never sees the tag.
  */
-public final class RequestTags {
+final class RequestTags {
     private static final char MARK = '~';
 
     private RequestTags() {}
@@ -38,7 +38,7 @@ public final class RequestTags {
     }
 
     /** Returns a stanza as the program of this session must receive it. */
-    public static Stanza remove(Stanza stanza, String session) {
+    static Stanza remove(Stanza stanza, String session) {
         return stanza instanceof Iq answer && isAnswerFor(answer, session)
                 ? withId(answer, answer.id().substring(tagOf(session).length()))
                 : stanza;

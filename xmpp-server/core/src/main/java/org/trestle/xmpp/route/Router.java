@@ -355,12 +355,13 @@ public final class Router implements StanzaRouter {
     }
 
     @Override
-    public void routeReceived(Stanza stanza, Endpoint sender) {
-        if (dependencies.pools().isFenced(stanza, sender)) {
+    public void routeReceived(Stanza received, Endpoint sender) {
+        if (dependencies.pools().isFenced(received, sender)) {
             meters.dropped(StanzaDropReason.FENCED);
             return;
         }
-        if (!dependencies.handover().recorder().onReceived(stanza, sender)) {
+        Stanza stanza = dependencies.handover().recorder().onReceived(received, sender);
+        if (stanza == null) {
             return;
         }
         if (stanza instanceof Iq iq && iq.isRequest()) {

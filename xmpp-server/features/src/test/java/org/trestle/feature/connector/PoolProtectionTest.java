@@ -19,6 +19,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
@@ -112,6 +113,33 @@ final class PoolProtectionTest extends PoolFixture {
         first.stop();
 
         assertAnswer(ben, "sesame", "participant");
+    }
+
+    /** The program answers the ping first, and refuses the destruction. The second ping has the ID that the program saw. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theResultOfAPingDoesNotConfirmAChange(boolean imitatesTag) throws Exception {
+        protect("1");
+        leave(ann, "room");
+        first.answers = false;
+        ask(eve, "owner", "<destroy/>");
+        Iq change = (Iq) first.received.get(first.received.size() - 1);
+        String id = imitatesTag ? change.id() : "q" + requests;
+        eve.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                call("room"),
+                id,
+                Element.of("ping", "urn:xmpp:ping").build()));
+        pass(1);
+        first.peer.send(((Iq) first.received.get(first.received.size() - 1)).result());
+        first.peer.send(StanzaError.of(StanzaError.Condition.FORBIDDEN).error(change));
+        pass(1);
+        assertEquals(id, eve.expect().id());
+        assertEquals("q" + requests, eve.expect().id());
+        first.stop();
+
+        assertAnswer(eve, "sesame", "forbidden");
     }
 
     @Test
