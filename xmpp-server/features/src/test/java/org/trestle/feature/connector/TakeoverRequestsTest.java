@@ -158,6 +158,29 @@ final class TakeoverRequestsTest {
         reconnected.expectNothing();
     }
 
+    @Test
+    void aBridgeThatAnswersNothingTakesNoRoomFromTheRequestsForAnother() throws Exception {
+        Peer silent = bridge("first");
+        Peer healthy = connector("cb2", 1, "healthy");
+        Peer alice = cluster.node(2).client("alice", "desk");
+        String padding = "x".repeat(8_000);
+        int requests = 0;
+        while (alice.next() == null) {
+            assertTrue(requests < 2_000, "the records have no limit");
+            for (int i = 0; i < 20; i++) {
+                alice.send(Iq.of(Iq.Type.GET, null, BRIDGE, padding + requests++, QUERY));
+            }
+            cluster.settle();
+            confirm(silent, silent.inbox.size());
+        }
+        alice.drained();
+
+        alice.send(Iq.of(Iq.Type.GET, null, Jid.of("cb2.trestle.test"), padding + "other", QUERY));
+        cluster.settle();
+        alice.expectNothing();
+        assertEquals(padding + "other", nextIq(healthy).id());
+    }
+
     private static void confirm(Peer bridge, int stanzas) throws Exception {
         assertTrue(bridge.isNonzaHandled(Element.of("received", ConnectorProtocol.NAMESPACE)
                 .attribute("count", Integer.toString(stanzas))

@@ -40,7 +40,8 @@ public final class OpenRequestTracker {
     /** The RPC with which a component's receiving node reports an answer to its other nodes, one of which has the record. */
     private static final String ANSWERED_SUBJECT = "request-answered";
 
-    private static final long MAX_BYTES_PER_REQUESTER = 8 << 20;
+    /** The limit of one requester's records for one responder, so that a slow one takes no room from the others. */
+    private static final long MAX_BYTES_PER_RESPONDER = 8 << 20;
 
     /** By this time the requester has given up. Some programs ignore the requests that they do not know. */
     private static final int RETENTION_SECONDS = 120;
@@ -244,11 +245,10 @@ public final class OpenRequestTracker {
         private final Object lock = new Object();
         private final Map<String, Entry> entries = new LinkedHashMap<>();
         private final IdentityHashMap<Stanza, String> queuedKeys = new IdentityHashMap<>(2);
+        private final Map<String, Long> bytesByResponder = new HashMap<>(2);
 
         /** The session, or the component's connection that has sent the last request. */
         private volatile Endpoint endpoint;
-
-        private long bytes;
 
         Requester(Endpoint endpoint) {
             this.endpoint = endpoint;
@@ -262,15 +262,17 @@ public final class OpenRequestTracker {
                     Iq.of(Iq.Type.GET, request.sent().from(), request.sent().to(), key + text);
             synchronized (lock) {
                 remove(key);
-                RoutingCharge charge =
-                        memory.tryAcquireRouting(measure, endpoint, priority, bytes, MAX_BYTES_PER_REQUESTER);
+                long bytes = bytesByResponder.getOrDefault(request.address(), 0L);
+                RoutingCharge charge = memory.admitsBacklog(bytes + measure.footprint(), false)
+                        ? memory.tryAcquireQueued(measure, endpoint, priority, bytes, MAX_BYTES_PER_RESPONDER)
+                        : null;
                 if (charge == null) {
                     return false;
                 }
                 Entry entry = new Entry(request, charge);
                 entry.queued = queued;
                 entries.put(key, entry);
-                bytes += charge.bytes();
+                bytesByResponder.put(request.address(), bytes + charge.bytes());
                 if (queued != null) {
                     queuedKeys.put(queued, key);
                 }
@@ -321,7 +323,9 @@ public final class OpenRequestTracker {
                 Entry entry = entries.remove(key);
                 if (entry != null) {
                     queuedKeys.remove(entry.queued);
-                    bytes -= entry.charge.bytes();
+                    long released = entry.charge.bytes();
+                    bytesByResponder.computeIfPresent(
+                            entry.request.address(), (same, bytes) -> bytes == released ? null : bytes - released);
                     entry.charge.release();
                     replicate(key, null);
                 }
@@ -342,6 +346,7 @@ public final class OpenRequestTracker {
                 entries.values().forEach(entry -> entry.charge.release());
                 entries.clear();
                 queuedKeys.clear();
+                bytesByResponder.clear();
             }
         }
 
