@@ -52,6 +52,11 @@ public final class BridgeHandover implements AutoCloseable {
             StanzaError.Condition.RECIPIENT_UNAVAILABLE,
             "this call is being handed over to another instance of the bridge; try again shortly");
 
+    public static final StanzaError RESERVED_ID = StanzaError.of(
+            StanzaError.Condition.BAD_REQUEST,
+            "IDs that begin with " + CallReplay.ID_PREFIX
+                    + " are reserved for the server's own requests; use another ID");
+
     private static final Logger LOG = LoggerFactory.getLogger(BridgeHandover.class);
     private static final int MAX_JOINS_IN_FLIGHT = 500;
 
@@ -395,6 +400,14 @@ public final class BridgeHandover implements AutoCloseable {
                 .forEach(
                         each -> routing().route(each.termination(TERMINATION_ID_PREFIX + each.sid(), NOT_HANDED_OVER)));
         return records.update(call, record -> record.directSessions.values().removeIf(isLost));
+    }
+
+    /** Returns whether the answer to a peer's request would count as one to a request of the handover. */
+    public boolean imitatesRequest(String domain, Stanza stanza) {
+        return stanza instanceof Iq iq
+                && iq.isRequest()
+                && iq.id().startsWith(CallReplay.ID_PREFIX)
+                && instances.isEnabled(domain);
     }
 
     /** Returns whether a stanza answers a request that the server has sent in a lost instance's name. */

@@ -211,11 +211,14 @@ final class CallRecord {
         if (seat.isAwaitedBy(at)) {
             seat.offeredTo = at;
         } else if (!seat.isPresent()) {
+            // An update without a password may follow a join before its confirmation.
+            if (seat.state != Seat.State.JOINING || !password.isEmpty()) {
+                seat.password = password.length() > MAX_PASSWORD_CHARS ? "" : password;
+            }
             seat.state = Seat.State.JOINING;
             seat.address = address;
             seat.instance = at;
             seat.isLocal = isLocal;
-            seat.password = password.length() > MAX_PASSWORD_CHARS ? "" : password;
         } else if (seat.password.isEmpty() && !password.isEmpty() && password.length() <= MAX_PASSWORD_CHARS) {
             // Another node has recorded the confirmation first.
             seat.password = password;
@@ -413,10 +416,7 @@ final class CallRecord {
 
     /** Returns a short request that leaves a gap in the settings if it is accepted, because it names no user. */
     private static String substituteFor(Element query) {
-        return (query.child("destroy", Muc.OWNER) != null
-                        ? Muc.DESTRUCTION
-                        : Muc.adminQuery("nick", "", "affiliation", "none"))
-                .toString();
+        return (Muc.destroys(query) ? Muc.DESTRUCTION : Muc.adminQuery("nick", "", "affiliation", "none")).toString();
     }
 
     /** Returns false if the request is too large, or if all unanswered ones would exceed the limit. */
@@ -446,7 +446,7 @@ final class CallRecord {
             return;
         }
         Element query = Element.parse(text);
-        if (query.child("destroy", Muc.OWNER) != null) {
+        if (Muc.destroys(query)) {
             settings = new CallSettings();
             return;
         }

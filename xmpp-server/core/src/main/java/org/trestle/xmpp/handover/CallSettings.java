@@ -129,7 +129,9 @@ final class CallSettings {
 
     /** Applies a request that the bridge has accepted. */
     void accept(Jid sender, Element query, Function<String, @Nullable Jid> userOfNickname) {
-        Element form = query.child("x", DataForm.NAMESPACE);
+        boolean isOwnerQuery = query.is("query", Muc.OWNER);
+        int rank = isOwnerQuery ? Muc.rank("owner") : rankOf(sender);
+        Element form = isOwnerQuery ? query.child("x", DataForm.NAMESPACE) : null;
         if (form != null && "submit".equals(form.attribute("type"))) {
             editor = sender.toString();
             isUnlocked = true;
@@ -140,12 +142,15 @@ final class CallSettings {
                 }
             }
         }
+        boolean isFirst = true;
         for (Element item : query.children()) {
+            boolean isConfirmed = isFirst && item.is("item", Muc.ADMIN) && item.attribute("role") == null;
+            isFirst = false;
             String affiliation = Muc.affiliationOf(item);
             String jid = item.attribute("jid");
             Jid user =
                     jid == null ? userOfNickname.apply(Objects.toString(item.attribute("nick"), "")) : Jid.parse(jid);
-            if (!affiliation.isEmpty()) {
+            if (!affiliation.isEmpty() && takesEffect(rank, user, affiliation, isConfirmed)) {
                 editor = sender.toString();
                 hasGaps |= user == null;
                 if (user != null) {
@@ -155,6 +160,27 @@ final class CallSettings {
             }
         }
         applyLimit();
+    }
+
+    /**
+     * Returns whether an item of an accepted request counts. The result proves only that the first item was allowed: Prosody ignores the
+     * others, and ejabberd accepts from anybody an item that changes nothing. The others need the rights that the record shows.
+     */
+    private boolean takesEffect(int senderRank, @Nullable Jid user, String affiliation, boolean isConfirmed) {
+        boolean isOrdinary = user != null && rankOf(user) == 0 && Muc.rank(affiliation) == 0;
+        if (senderRank == Muc.rank("owner") || (senderRank > 0 && (isConfirmed || isOrdinary))) {
+            return true;
+        }
+        if (isConfirmed && user != null) {
+            return !affiliation.equals("none")
+                    || affiliations.containsKey(user.bare().toString());
+        }
+        // The record of an older room may lack its owners.
+        return !isCreationSeen && (isConfirmed || (isOrdinary && affiliation.equals("outcast")));
+    }
+
+    private int rankOf(Jid user) {
+        return Muc.rank(affiliations.getOrDefault(user.bare().toString(), ""));
     }
 
     /** Notes the affiliation in a participant's own presence. The seats have those of ordinary participants. */
@@ -183,7 +209,7 @@ final class CallSettings {
     }
 
     boolean isPrivileged(Jid user) {
-        return Muc.rank(affiliations.getOrDefault(user.bare().toString(), "")) > 0;
+        return rankOf(user) > 0;
     }
 
     /** Returns the configured password, or an empty string. */

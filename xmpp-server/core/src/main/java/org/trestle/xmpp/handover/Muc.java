@@ -89,7 +89,12 @@ public final class Muc {
 
     public static boolean isDestruction(Stanza stanza) {
         Element query = queryOf(stanza);
-        return query != null && query.child("destroy", OWNER) != null;
+        return query != null && destroys(query);
+    }
+
+    /** A program checks its sender's rights by the query's namespace, and ignores the elements of the other one. */
+    static boolean destroys(Element query) {
+        return query.is("query", OWNER) && query.child("destroy", OWNER) != null;
     }
 
     /** Returns whether a request declares its room as persistent. */

@@ -15,6 +15,7 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -36,6 +37,10 @@ import org.trestle.xmpp.route.bus.Envelope;
  * </ol>
  */
 public final class PoolRouter {
+    private static final StanzaError OTHER_SPELLING = StanzaError.of(
+            StanzaError.Condition.JID_MALFORMED,
+            "the bridge may take this address for another one that is in use; use that spelling, such as \"ss\" for a sharp s");
+
     private final Pools pools;
     private final HomeAssigner homes;
     private final OutlierDetector outliers;
@@ -132,6 +137,9 @@ public final class PoolRouter {
         Jid to = envelope.recipient();
         CallPlacement placement = pools.placements().find(to);
         AddressUse use = useOf(envelope.stanza(), to);
+        if (placement == null && use != AddressUse.NONE && isOtherSpellingOfAHome(to)) {
+            return new PoolDecision.Refuse(OTHER_SPELLING);
+        }
         boolean isResent = wasSent || envelope.mayBeResent();
         PoolDecision refusal = isResent ? null : homes.refuseBeyondBudget(envelope, use);
         if (refusal != null) {
@@ -235,9 +243,17 @@ public final class PoolRouter {
         return admission.isDone() ? new PoolDecision.Send(session) : new PoolDecision.Wait(admission);
     }
 
+    /** Such an address could reach the room on another instance, without its protection. */
+    private boolean isOtherSpellingOfAHome(Jid to) {
+        Jid folded = Nodeprep.otherSpellingOf(to);
+        return folded != null && pools.homes().find(folded) != null;
+    }
+
     /** Returns a stanza with the ID under which a connector's session must get it. */
     public Stanza asWritten(Stanza routed, String session) {
-        return handover.recorder().tagged(RequestTags.remove(routed, session));
+        return ConnectorSessions.isSession(session)
+                ? handover.recorder().tagged(RequestTags.remove(routed, session))
+                : routed;
     }
 
     /** Notes a stanza that is written to a connector's session. */

@@ -12,6 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.protocol.jid.Jid;
@@ -140,6 +141,53 @@ final class PoolProtectionTest extends PoolFixture {
         first.stop();
 
         assertAnswer(eve, "sesame", "forbidden");
+    }
+
+    /** The program accepts each request for the sake of its first item, or because that changes nothing. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "<item nick='x' role='none'/><destroy xmlns='http://jabber.org/protocol/muc#owner'/>",
+                "<item nick='x' role='none'/><item jid='eve@trestle.test' affiliation='none'/>",
+                "<item nick='x' role='none' jid='eve@trestle.test' affiliation='owner'/>",
+                "<item jid='x@trestle.test' affiliation='none'/><item jid='ann@trestle.test' affiliation='outcast'/>",
+                "<item nick='x' role='none'/><x xmlns='jabber:x:data' type='submit'><field var='muc#roomconfig_roomsecret'><value>x</value></field></x>"
+            })
+    void theRecordIgnoresWhatAnAcceptedRequestSmuggles(String content) throws Exception {
+        protect("1");
+        leave(ann, "room");
+        first.answers = false;
+        ask(ben, "admin", content);
+        first.peer.send(((Iq) first.received.get(first.received.size() - 1)).result());
+        pass(1);
+        first.stop();
+
+        assertAnswer(eve, "sesame", "forbidden");
+        assertEquals(first.room.config, second.room.config);
+        assertEquals(first.room.affiliations, second.room.affiliations);
+    }
+
+    @Test
+    void theIdsOfTheRestorationAreRefusedToUsers() throws Exception {
+        eve.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                call("room"),
+                "handover-restore-1",
+                Element.of("ping", "urn:xmpp:ping").build()));
+        pass(1);
+
+        assertTrue(received(eve).contains("reserved for the server"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"class, claß, true", "οδοσ, οδος, true", "kapi, kapı, false", "buro, büro, false"})
+    void anotherSpellingOfARoomIsRefusedIfProgramsFoldIt(String room, String spelling, boolean isRefused)
+            throws Exception {
+        join(ann, room);
+        join(eve, spelling);
+
+        assertEquals(isRefused, received(eve).contains("jid-malformed"));
     }
 
     @Test

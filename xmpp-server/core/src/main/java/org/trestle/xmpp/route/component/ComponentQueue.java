@@ -225,6 +225,9 @@ final class ComponentQueue {
         if (next.wasRefused) {
             return refuseNext(StanzaBouncer.QUEUE_FULL.withUnknownOutcome());
         }
+        if (services.handover.imitatesRequest(domain, next.envelope.stanza())) {
+            return refuseNext(BridgeHandover.RESERVED_ID);
+        }
         if (services.pools.isPool(domain)) {
             return handleInPool(next);
         }
