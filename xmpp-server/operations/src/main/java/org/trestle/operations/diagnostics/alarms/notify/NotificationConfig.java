@@ -50,7 +50,7 @@ public record NotificationConfig(
                 # The port of the SMTP server; null uses 587 for "starttls", 465 for "tls" and 25 for "none".
                 port = null
 
-                # A PEM file with the CA certificates for verifying the SMTP server; null uses this host's trust store.
+                # A file with the CA certificates for verifying the SMTP server; null uses this host's trust store.
                 bundle = null
 
                 # The SMTP user name, and a file with the password. Set both, or leave both null to send without
@@ -68,7 +68,7 @@ public record NotificationConfig(
                 # A user name and password in the URL are sent with HTTP Basic authentication.
                 url = null
 
-                # A PEM file with the CA certificates for verifying the webhook's server; null uses this host's trust store.
+                # A file with the CA certificates for verifying the webhook's server; null uses this host's trust store.
                 bundle = null
 
                 # A file with the secret for signing notifications; null sends them unsigned. The X-Trestle-Signature header contains
