@@ -1,5 +1,6 @@
 package org.trestle.deploy.simulation.workload;
 
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -37,6 +38,10 @@ public final class PoolInstanceModel implements ModelProgram.Service {
     private final Set<String> openRequests = new LinkedHashSet<>();
     private Consumer<Stanza> output = stanza -> {};
     private int streams;
+
+    /** The requests of this stream that were open when a fault began. Each may still get its answer. */
+    private final Set<String> interruptedRequests = new HashSet<>();
+
     private int requests;
     private int joins;
     private int failures;
@@ -91,6 +96,7 @@ public final class PoolInstanceModel implements ModelProgram.Service {
     public void setDisturbed(boolean disturbed) {
         isDisturbed = disturbed;
         hasFailed &= disturbed;
+        interruptedRequests.addAll(openRequests);
         openRequests.clear();
     }
 
@@ -133,6 +139,7 @@ public final class PoolInstanceModel implements ModelProgram.Service {
         output = next;
         streams++;
         openRequests.clear();
+        interruptedRequests.clear();
     }
 
     @Override
@@ -152,7 +159,7 @@ public final class PoolInstanceModel implements ModelProgram.Service {
         Jid call = stanza.to().bare();
         Map<Jid, Jid> occupants = calls.computeIfAbsent(call, first -> new LinkedHashMap<>());
         if (stanza instanceof Iq answer) {
-            if (!openRequests.remove(answer.id()) && !isDisturbed) {
+            if (!openRequests.remove(answer.id()) && !interruptedRequests.remove(answer.id()) && !isDisturbed) {
                 world.fail(
                         "AskerRule: " + stream() + " has got the answer " + answer.id() + ", which it does not expect");
             }
