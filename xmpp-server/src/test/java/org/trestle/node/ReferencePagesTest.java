@@ -130,7 +130,7 @@ final class ReferencePagesTest {
                             .collect(Collectors.joining(", ")));
         }
         page.section("/api/v1").text("""
-                These routes serve [scripts written for Cisco Meeting Server](../how-to/web-console.md#use-scripts-written-for-cisco-meeting-server).
+                These routes serve [scripts written for Cisco Meeting Server](../how-to/meeting-server.md#use-scripts-written-for-cisco-meeting-server).
                 Their fields are optional, except that a new call needs `coSpace` and a TURN server needs one of its addresses.
                 """).row("Method", "Path", "Fields", "Description");
         for (ApiV1Operation operation : ApiV1Operation.values()) {
