@@ -56,7 +56,7 @@ final class LimitsPage {
     static GeneratedPage generate(List<DeclaredHandler> handlers, List<HttpRoute> routes) {
         GeneratedPage page = new GeneratedPage("limits.md", "Limits", """
                 A node charges all work to a *principal*, by what the work costs: a read is charged the data that it loads and the time that
-                it takes, not the size of the request. [Limits by feature](limits-by-feature.md) has the sizes and counts of each feature.
+                it takes, not the size of the request. [Limits by feature](#limits-by-feature) has the sizes and counts of each feature.
                 """);
         page.section("Principals").text("""
                 An identity that costs nothing shares the allowance of something that does. A *network* is an IPv4 address or an IPv6 /64. A

@@ -34,7 +34,7 @@ final class SettingsPage {
               refused. `null` or `none` clears a field, and `{ text = "none" }` is that word itself. The file has no includes or substitutions, and at most 4 MiB or about 100,000 lines.
             - **Secrets.** A secret or file is `{ file = PATH }`, relative to the settings file, or `{ env = NAME }`. The program `trestle` reads it with
               your permissions; over SSH and HTTPS, no reference is read. An export adds `optional = true`, which keeps the cluster's value if the reference
-              cannot be read. A change of an outside service needs its secrets again. [Files with secrets](secrets.md) says what such a file may hold.
+              cannot be read. A change of an outside service needs its secrets again. [Files with secrets](ports-and-files.md#files-with-secrets) says what such a file may hold.
             - **Checks.** Apply first checks the whole file, and names the line of each mistake. A command can still refuse later, for example if a server
               is unreachable or a limit is reached. The earlier changes then stay, and the next run continues from there.
             - **Repetition.** A run without differences writes nothing. Runs on several nodes take turns, and wait up to five minutes for that.
@@ -65,7 +65,7 @@ final class SettingsPage {
 
             ## Lockouts
 
-            Like a [rollback](backup-format.md#lockouts), apply does not undo a revocation. It leaves these settings out, warns about each, and applies the rest:
+            Like a [rollback](../explanation/storage.md#lockouts), apply does not undo a revocation. It leaves these settings out, warns about each, and applies the rest:
 
             - A password, passcode or other secret that was replaced by other means since a file set it, including `passcode = null`. The last 32 values are remembered as hashes.
             - An operator, account, call bridge, component or TURN user that was deleted since, and a role, key, privilege or membership that was taken away.
