@@ -48,12 +48,7 @@ final class ArchitecturePageTest {
     }
 
     @Test
-    void everyWorkaroundForAtomixAndItsTestExist() throws IOException {
-        assertEquals(List.of(), unknownNames(Files.readString(PAGE.resolveSibling("atomix.md"))), "update atomix.md");
-    }
-
-    @Test
-    void everyStepOfAnElectionAndACommitExists() throws IOException {
+    void everyStepOfRaftAndEveryWorkaroundForAtomixExist() throws IOException {
         String page = Files.readString(PAGE.resolveSibling("raft.md"));
         assertTrue(REFERENCE.matcher(page).results().count() > 30, "the page should name many methods");
         assertEquals(List.of(), unknownNames(page), "update raft.md");

@@ -1,5 +1,5 @@
 // One generation of the two connections to the media server: one sends the local media, and one receives that of all others.
-// docs/reference/media-protocol.md describes the requests.
+// docs/reference/spaces-protocol.md describes the requests.
 import {kindOf, SOURCES} from './local-media.js';
 import {QualityRating} from './quality.js';
 import {addSource, updateSenders} from './senders.js';

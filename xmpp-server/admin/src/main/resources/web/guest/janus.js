@@ -1,4 +1,4 @@
-// The media mode with a media server. The page talks only to the call bridge; docs/reference/media-protocol.md describes the requests.
+// The media mode with a media server. The page talks only to the call bridge; docs/reference/spaces-protocol.md describes the requests.
 import {totalOf} from './connection-monitor.js';
 import {JanusConnections, MEDIA} from './janus-connections.js';
 import {MediaRecovery} from './media-recovery.js';

@@ -87,6 +87,7 @@ final class ReferencePagesTest {
         Node node = RunningNodeFixture.startNode(place);
         try {
             LimitsPage.generate(DeclaredHandlers.of(Capabilities.declarations()), node.routes())
+                    .keepWrittenText()
                     .verify();
         } finally {
             node.close();

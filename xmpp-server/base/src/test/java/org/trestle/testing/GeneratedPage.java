@@ -1,6 +1,7 @@
 package org.trestle.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.util.regex.Pattern;
 /** Builds a Markdown page of {@code docs/reference} and compares it with the committed file. */
 public final class GeneratedPage {
     private static final Pattern MARKUP = Pattern.compile("`[^`]*`|<br>|\\*\\*|[<*]");
+    private static final String END = "\n<!-- End of the generated text. -->\n";
 
     private final Path file;
     private final StringBuilder text = new StringBuilder();
@@ -50,6 +52,14 @@ public final class GeneratedPage {
         }
         text.append(inTable ? "\n" : "\n|" + "---|".repeat(cells.length) + "\n");
         inTable = true;
+    }
+
+    /** Ends the generated text, and appends the written text that follows it in the committed file. */
+    public GeneratedPage keepWrittenText() throws IOException {
+        String committed = Files.readString(file);
+        assertTrue(committed.contains(END), file + " lacks the line " + END.strip());
+        text.append(committed.substring(committed.indexOf(END)));
+        return this;
     }
 
     /** Escapes what Markdown would interpret in running text, such as a placeholder in angle brackets. */

@@ -57,7 +57,7 @@ import org.trestle.deploy.upgrade.ReleasedBuild;
 @Tag("system")
 @Tag("alone")
 final class ClientLibrariesIT {
-    private static final Path PAGE = Path.of("../docs/reference/client-libraries.md");
+    private static final Path PAGE = Path.of("../docs/reference/xmpp.md");
     private static final String READER = "reader@" + ProcessCluster.DOMAIN;
     private static final String ROOM = "flooded@conference." + ProcessCluster.DOMAIN;
     private static final int BATCH = 2000;
@@ -433,7 +433,7 @@ final class ClientLibrariesIT {
         cells.forEach((library, row) -> table.append("| " + library.title + " | " + String.join(" | ", row) + " |\n"));
         System.out.print(table);
         if ("write".equals(System.getProperty("trestle.golden"))) {
-            Files.writeString(PAGE, Files.readString(PAGE).replaceFirst("(?m)(^\\|.*\n)+", table.toString()));
+            Files.writeString(PAGE, Files.readString(PAGE).replaceFirst("(?m)^\\| Library \\|.*\n(\\|.*\n)+", table.toString()));
         }
     }
 }

@@ -34,7 +34,7 @@ import org.trestle.deploy.support.TestResources;
 import org.trestle.deploy.support.client.TestClient;
 
 /**
- * Follows {@code docs/how-to/snapshots-clones-and-clocks.md} on real nodes. Each scenario runs the command that the node
+ * Follows {@code docs/how-to/shared-machine.md} on real nodes. Each scenario runs the command that the node
  * recommends, and must end with a cluster that has no alarm and all data of the history that was kept.
  */
 @Tag("system")

@@ -26,7 +26,7 @@ import org.trestle.protocol.xml.Element;
 /**
  * One generation of a participant's two connections to a Janus room. It handles the browser's requests and publishes the
  * browser's media. A failure of the current generation asks the browser to rejoin, and that of a replacement ends only itself.
- * The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
+ * The protocol is described in docs/reference/spaces-protocol.md. Confined to the event loop.
  */
 final class JanusParticipant {
     static final String NAMESPACE = "urn:trestle:calls:media:0";

@@ -23,7 +23,7 @@ import org.trestle.xmpp.session.PresenceRules;
 
 /**
  * Decides whether a routed presence is delivered, and reports it to the tracker for its kind of recipient. A method with an endpoint
- * runs on that endpoint's event loop. The page docs/contributing/presence.md describes the parts that this class assembles.
+ * runs on that endpoint's event loop. Its parts are described in docs/contributing/failover-internals.md.
  */
 public final class PresenceTracker {
     public static final StanzaError TOO_MANY_SENDERS = StanzaError.of(

@@ -1,6 +1,6 @@
 package org.trestle.feature.pubsub.model;
 
-/** The limits of publish-subscribe, vCards and private XML. {@code docs/reference/limits-by-feature.md} lists them. */
+/** The limits of publish-subscribe, vCards and private XML. {@code docs/reference/limits.md} lists them. */
 public final class PubSubLimits {
     /**
      * The maximum number of nodes per account, counting its PEP nodes and the nodes that it has created at the
