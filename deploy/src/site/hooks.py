@@ -11,15 +11,34 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 DOCS = ROOT / "docs"
 LINK = re.compile(r"\[([^]]*)]\((?!https?:|mailto:|#)([^)#\s]+)(#[^)\s]*)?\)")
+LISTED_PAGE = re.compile(r"(?:(\d+\. )|- )" + LINK.pattern)
 log = logging.getLogger("mkdocs.hooks")
 
 
 def on_config(config):
-    """Derives the navigation from the headings and links of the index."""
-    config["nav"] = [{"Contents": "README.md"}]
-    for section in (DOCS / "README.md").read_text("utf-8").split("\n## ")[1:]:
-        pages = [{title[0].upper() + title[1:]: path} for title, path, _ in LINK.findall(section)]
-        config["nav"].append({section.splitlines()[0]: pages})
+    """Derives the navigation from the index, and from the list of internals in CONTRIBUTING.md."""
+    contributing = ROOT / "CONTRIBUTING.md"
+    internals = next(section["Internals"] for section in navigation(contributing) if "Internals" in section)
+    config["nav"] = [
+        {"Contents": "README.md"},
+        *navigation(DOCS / "README.md"),
+        {"Internals": [{"Contributing": site_path(contributing)}, *internals]},
+    ]
+
+
+def navigation(index):
+    """Returns a section for each heading, with the page that begins each item of its list."""
+    sections, section, pages = [], [], []
+    for line in index.read_text("utf-8").splitlines():
+        if line.startswith("## "):
+            section = pages = []
+            sections.append({line[3:]: section})
+        elif line.startswith("### "):
+            pages = []
+            section.append({line[4:]: pages})
+        elif item := LISTED_PAGE.match(line):
+            pages.append({(item[1] or "") + item[2]: site_path(index.parent / item[3])})
+    return sections
 
 
 def on_files(files, config):
@@ -49,6 +68,8 @@ def on_page_markdown(markdown, page, **_):
 
     if re.search(r"^ *```mermaid", markdown, re.MULTILINE):
         log.warning("%s has a Mermaid diagram, which needs a script from another host; use an SVG file", source)
+    # The footer has the link to the next chapter.
+    markdown = re.sub(r"\nNext: \[.*\)\n*\Z", "", markdown)
     # Python-Markdown shows the backslash of these escapes.
     markdown = re.sub(r"`[^`\n]*`|\\<", lambda found: "&lt;" if found[0] == "\\<" else found[0], markdown)
     markdown = re.sub(r"(?m)^ *\|.*", lambda row: re.sub(r"`[^`]*`", lambda code: code[0].replace("\\|", "|"), row[0]), markdown)

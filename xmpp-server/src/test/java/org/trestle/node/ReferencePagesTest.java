@@ -31,6 +31,7 @@ import org.trestle.feature.support.DeclaredHandlers;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
+import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.testing.Repository;
 import org.trestle.turn.relay.RelayCounters;
@@ -43,7 +44,7 @@ final class ReferencePagesTest {
     void commands() throws IOException {
         GeneratedPage page = new GeneratedPage("commands.md", "Commands", """
                 A command is sent to the running node on the same host. The same commands are available over SSH, where the word
-                `trestle` is optional, and through the [HTTP API](http-api.md).
+                `trestle` is optional, and through the [HTTP API](http-api.md). The [local commands](#local-commands) work only in a shell.
 
                 `xmpp` and `trestle` accept each other's commands, and this manual uses the name of the tables below. The exceptions are `user` and `status`,
                 which mean something else under each name, and words such as `restart`, `drain` and `certs`, which several groups have and which need their group.
@@ -77,7 +78,22 @@ final class ReferencePagesTest {
                             command.summary(),
                             command.permission() == ConsoleCommand.Permission.LOOK ? "yes" : ""));
         }
+        addLocalCommands(page);
         page.verify();
+    }
+
+    private static void addLocalCommands(GeneratedPage page) {
+        page.section("Local commands").text("""
+                These commands start a program or work on this host's files. They need no running node, and run only in a shell. Over SSH and HTTP,
+                `xmpp doctor` examines the running node.
+                """);
+        page.row("Command", "Description");
+        CommandLineClient.usage()
+                .lines()
+                .filter(line -> line.startsWith("trestle ") && !line.contains("COMMAND"))
+                .map(line -> line.split(" {2,}"))
+                .forEach(columns -> page.row("`" + columns[0] + "`", columns[1]));
+        page.row("`trestle connector --config FILE`", "runs a connector beside a call bridge");
     }
 
     @Test

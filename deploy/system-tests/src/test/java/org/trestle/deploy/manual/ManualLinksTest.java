@@ -13,6 +13,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.testing.Repository;
 
 /** Every link in the manual, and every mention of a manual page in the sources, leads to something that exists. */
@@ -21,6 +23,8 @@ final class ManualLinksTest {
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:|mailto:)([^)\\s]+)\\)");
     private static final Pattern MENTION = Pattern.compile("(?<![\\w-])docs/[\\w/-]+\\.md");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
+    private static final Pattern LISTED_PAGE = Pattern.compile("(?m)^(?:\\d+\\.|-) \\[[^]]*]\\(([^)#]+)\\)");
+    private static final String FORWARDS = "<!-- Released files cite this path";
 
     @Test
     void linksAndAnchorsExist() throws IOException {
@@ -54,6 +58,54 @@ final class ManualLinksTest {
         assertEquals(List.of(), broken);
     }
 
+    /** Installed copies of released programs and files name these pages. The subject is the beginning of a heading. */
+    @ParameterizedTest(name = "{0}: {2}")
+    @CsvSource(delimiter = '|', textBlock = """
+            how-to/jitsi.md              | Run Jitsi Meet on Trestle              | xmpp jitsi, and the Compose file
+            how-to/shared-machine.md     | Share a machine                        | the alarm hostStarved, and trestle.slice
+            how-to/large-calls.md        | Host larger calls with Janus           | the units of Janus
+            how-to/fail2ban.md           | Ban addresses with fail2ban            | the filter
+            how-to/install.md            | Run the container image                | the values of the chart
+            how-to/install.md            | Build the ARM archive                  | the release build
+            how-to/sizing.md             | Set the heap size                      | the launcher
+            contributing/profile.md      | Warm-up                                | the launcher
+            reference/restarts.md        | Stops that cannot be canceled          | trestle-shutdown.service
+            reference/call-bridges.md    | The protocol of browser calls          | the scripts of the join page
+            reference/spaces-protocol.md | The protocol of browser calls          | the scripts of the join page
+            reference/media-protocol.md  | Media protocol for calls through Janus | the scripts of the join page
+            """)
+    void aPageThatAReleaseCitesLeadsToItsSubject(String name, String subject, String citedBy) throws IOException {
+        Path page = ROOT.resolve("docs").resolve(name);
+        List<String> reached = new ArrayList<>(anchors(page));
+        for (String link : links(page)) {
+            if (link.contains("#")) {
+                reached.add(link.substring(link.indexOf('#') + 1));
+            } else if (link.endsWith(".md")) {
+                reached.add(anchors(target(page, link)).get(0));
+            }
+        }
+        assertTrue(
+                reached.stream().anyMatch(anchor -> anchor.startsWith(anchor(subject))),
+                name + " must have the heading \"" + subject + "\", or link to it; it is cited by " + citedBy);
+    }
+
+    /** The site derives its navigation from these lists. */
+    @Test
+    void everyPageIsListedOnce() throws IOException {
+        Path index = ROOT.resolve("docs/README.md");
+        List<Path> listed = new ArrayList<>(List.of(index));
+        for (Path list : List.of(index, ROOT.resolve("CONTRIBUTING.md"))) {
+            LISTED_PAGE.matcher(prose(list)).results().forEach(item -> listed.add(target(list, item.group(1))));
+        }
+        List<Path> pages = new ArrayList<>();
+        for (Path file : Repository.files()) {
+            if (isPage(file) && file.startsWith(index.getParent()) && !prose(file).startsWith(FORWARDS)) {
+                pages.add(file);
+            }
+        }
+        assertEquals(pages.stream().sorted().toList(), listed.stream().sorted().toList());
+    }
+
     private static boolean isPage(Path file) {
         return file.toString().endsWith(".md");
     }
@@ -73,11 +125,12 @@ final class ManualLinksTest {
         return prose(page)
                 .lines()
                 .filter(line -> line.startsWith("#"))
-                .map(line -> line.replaceFirst("#+ ", "")
-                        .toLowerCase(Locale.ROOT)
-                        .replaceAll("[^\\p{L}\\d _-]", "")
-                        .replace(' ', '-'))
+                .map(line -> anchor(line.replaceFirst("#+ ", "")))
                 .toList();
+    }
+
+    private static String anchor(String heading) {
+        return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}\\d _-]", "").replace(' ', '-');
     }
 
     private static String prose(Path page) throws IOException {
