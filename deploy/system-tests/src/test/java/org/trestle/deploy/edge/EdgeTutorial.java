@@ -22,6 +22,60 @@ final class EdgeTutorial {
     private static final Pattern LINK = Pattern.compile("https://\\S+/join/\\S+");
     private static final String EDGE_INIT = "trestle edge init ";
 
+    /** The cluster, its DNS records and the call bridge, which the page lists as prerequisites. */
+    private static final String PREREQUISITES = """
+            ```sh
+            # On node1, node2 and node3
+            apt install ./trestle_*_all.deb
+            ```
+            ```sh
+            # On node1
+            xmpp domain example.com
+            xmpp cluster invite
+            ```
+            ```text
+            SUCCESS: the domain is example.com
+            Type on the new node : xmpp cluster join 10.0.0.11:5290 ...
+            ```
+            ```sh
+            # On node2
+            xmpp cluster join 10.0.0.11:5290 TOKEN
+            ```
+            ```sh
+            # On node1
+            xmpp cluster invite
+            ```
+            ```sh
+            # On node3
+            xmpp cluster join 10.0.0.11:5290 TOKEN
+            xmpp cluster status
+            ```
+            ```text
+            SUCCESS: this node is a voting member; the cluster has 3 voting nodes
+            Quorum: 3 of 3 up...
+            ```
+            ```sh
+            # On node1
+            trestle dns expected
+            ```
+            ```text
+            _xmpp-client._tcp.example.com. 300 IN SRV 0 1 5222 node1.example.com.
+            _xmpp-component._tcp.example.com. 300 IN SRV 0 1 5223 node1.example.com.
+            node1.example.com. 300 IN A 10.0.0.11
+            ```
+            ```sh
+            # On node1
+            trestle bridge init
+            systemctl enable trestle-bridge
+            systemctl restart trestle-bridge
+            trestle bridge status
+            ```
+            ```text
+            SUCCESS: the configuration of the call bridge bridge-... is in ...
+            Call bridge  : bridge-...
+            ```
+            """;
+
     private final DmzSite site;
     private String token = "";
     private String link = "";
@@ -34,7 +88,7 @@ final class EdgeTutorial {
     static String follow(DmzSite site) throws IOException {
         createCertificate(site.directory);
         String markdown = site.network
-                .substitute(Files.readString(PAGE))
+                .substitute(PREREQUISITES + Files.readString(PAGE))
                 .replace("example.com", DmzSite.DOMAIN)
                 .replace("./join.", site.directory.resolve("join.").toString())
                 .replace("./ca.crt", site.directory.resolve("root.crt").toString());

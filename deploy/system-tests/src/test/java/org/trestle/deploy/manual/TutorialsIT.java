@@ -25,7 +25,6 @@ import org.trestle.deploy.support.Programs;
 @Tag("system")
 final class TutorialsIT {
     private static final Path PAGES = Path.of("..", "docs", "tutorials");
-    private static final String FIRST_STEP = "#1";
     private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
     private static final List<String> PORTS = List.of("5222", "5223", "5290", "8443", "2222", "3478", "5349");
     private static final Pattern PORT = Pattern.compile("\\b(" + String.join("|", PORTS) + ")\\b");
@@ -33,42 +32,46 @@ final class TutorialsIT {
     @TempDir
     private Path scratch;
 
-    @Test
-    void firstNode() throws IOException {
-        follow("first-node.md");
+    /** The numbered steps of a page from {@code first} to {@code last}. */
+    private record Part(String page, int first, int last) {
+        String of(String markdown) {
+            int start = markdown.indexOf("\n### " + first + ". ");
+            assertTrue(start >= 0, this::toString);
+            int end = markdown.indexOf("\n### " + (last + 1) + ". ");
+            return markdown.substring(start, end < 0 ? markdown.length() : end);
+        }
     }
 
-    /** The failover tutorial continues in the shell and with the cluster of the cluster tutorial. */
     @Test
     void clusterAndFailover() throws IOException {
-        follow("cluster.md", "failover.md");
+        follow(new Part("cluster.md", 1, 12));
     }
 
     /** A slixmpp component answers a client on another node after the leader was killed, and after its next node froze. */
     @Test
     void clusterAndComponent() throws IOException, InterruptedException {
         Programs.needPythonModule("slixmpp");
-        follow("cluster.md", "component.md");
+        follow(new Part("cluster.md", 1, 5), new Part("component.md", 1, 6));
     }
 
-    /** The pool tutorial needs only the program of the component tutorial. */
+    /** The pool needs only the program of the first step. */
     @Test
     void clusterAndPool() throws IOException, InterruptedException {
         Programs.needPythonModule("slixmpp");
-        follow("cluster.md", "component.md" + FIRST_STEP, "pool.md");
+        follow(new Part("cluster.md", 1, 4), new Part("component.md", 1, 1), new Part("component.md", 7, 12));
     }
 
-    private void follow(String... pages) throws IOException {
+    private void follow(Part... parts) throws IOException {
         Programs.needInCi("curl");
         Path directory = scratch.resolve("tutorial");
         int firstPort = Ports.free(PORTS.size(), ADDRESSES);
         try (TutorialShell shell = new TutorialShell(scratch)) {
-            for (String page : pages) {
-                Path file = PAGES.resolve(page.replace(FIRST_STEP, ""));
-                String markdown = substitute(Files.readString(file), directory, firstPort);
+            for (Part part : parts) {
+                Path file = PAGES.resolve(part.page());
+                String markdown = substitute(part.of(Files.readString(file)), directory, firstPort);
                 List<TutorialPage.Step> steps = TutorialPage.steps(markdown);
-                assertFalse(steps.isEmpty(), page + " has no commands");
-                for (TutorialPage.Step step : page.endsWith(FIRST_STEP) ? steps.subList(0, 1) : steps) {
+                assertFalse(steps.isEmpty(), part + " has no commands");
+                for (TutorialPage.Step step : steps) {
                     String output = shell.run(step.commands());
                     System.out.println(step.commands() + output);
                     if (!step.example().isEmpty()) {
@@ -77,7 +80,7 @@ final class TutorialsIT {
                     }
                     assertTrue(
                             step.matches(output),
-                            () -> page + ":\n" + step.commands() + "Expected:\n" + String.join("\n", step.expected())
+                            () -> part + ":\n" + step.commands() + "Expected:\n" + String.join("\n", step.expected())
                                     + "\nOutput:\n" + output);
                 }
             }
