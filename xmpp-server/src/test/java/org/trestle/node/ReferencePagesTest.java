@@ -85,12 +85,12 @@ final class ReferencePagesTest {
     private static void addLocalCommands(GeneratedPage page) {
         page.section("Local commands").text("""
                 These commands start a program or work on this host's files. They need no running node, and run only in a shell. Over SSH and HTTP,
-                `xmpp doctor` examines the running node.
+                `xmpp doctor` examines the running node. Of the commands above, `trestle node restart` needs a shell too.
                 """);
         page.row("Command", "Description");
         CommandLineClient.usage()
                 .lines()
-                .filter(line -> line.startsWith("trestle ") && !line.contains("COMMAND"))
+                .takeWhile(line -> line.startsWith("trestle "))
                 .map(line -> line.split(" {2,}"))
                 .forEach(columns -> page.row("`" + columns[0] + "`", columns[1]));
         page.row("`trestle connector --config FILE`", "runs a connector beside a call bridge");

@@ -28,25 +28,11 @@ final class ManualCommandsTest {
     private static final Pattern WORDS =
             Pattern.compile("(?m)(?:^ *(?:\\$ )?|\\| |\\$\\()(?:sudo )?([a-z]+(?: [a-z][\\w-]*)+)");
 
-    /** The launcher and the console client handle these commands without a node, so the reference does not list them. */
-    private static final List<String> LOCAL = Stream.of(
-                    "run",
-                    "doctor",
-                    "config check",
-                    "prepare",
-                    "version",
-                    "completion",
-                    "manual",
-                    "edge init",
-                    "edge run",
-                    "data set-aside")
-            .map(command -> "trestle " + command)
-            .toList();
-
-    private final List<String> commands = new ArrayList<>(LOCAL);
+    private final List<String> commands = new ArrayList<>();
 
     ManualCommandsTest() throws IOException {
-        commands.addAll(List.of("xmpp help", "trestle help")); // The reference describes these outside its tables.
+        // The reference describes these outside its tables, or in the row of another command.
+        commands.addAll(List.of("xmpp help", "trestle help", "trestle edge run"));
         DEFINITION
                 .matcher(Files.readString(ROOT.resolve("docs/reference/commands.md")))
                 .results()
