@@ -433,7 +433,8 @@ final class ClientLibrariesIT {
         cells.forEach((library, row) -> table.append("| " + library.title + " | " + String.join(" | ", row) + " |\n"));
         System.out.print(table);
         if ("write".equals(System.getProperty("trestle.golden"))) {
-            Files.writeString(PAGE, Files.readString(PAGE).replaceFirst("(?m)^\\| Library \\|.*\n(\\|.*\n)+", table.toString()));
+            Files.writeString(
+                    PAGE, Files.readString(PAGE).replaceFirst("(?m)^\\| Library \\|.*\n(\\|.*\n)+", table.toString()));
         }
     }
 }

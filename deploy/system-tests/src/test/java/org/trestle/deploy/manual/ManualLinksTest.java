@@ -99,7 +99,9 @@ final class ManualLinksTest {
         }
         List<Path> pages = new ArrayList<>();
         for (Path file : Repository.files()) {
-            if (isPage(file) && file.startsWith(index.getParent()) && !prose(file).startsWith(FORWARDS)) {
+            if (isPage(file)
+                    && file.startsWith(index.getParent())
+                    && !prose(file).startsWith(FORWARDS)) {
                 pages.add(file);
             }
         }
@@ -130,7 +132,9 @@ final class ManualLinksTest {
     }
 
     private static String anchor(String heading) {
-        return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}\\d _-]", "").replace(' ', '-');
+        return heading.toLowerCase(Locale.ROOT)
+                .replaceAll("[^\\p{L}\\d _-]", "")
+                .replace(' ', '-');
     }
 
     private static String prose(Path page) throws IOException {
