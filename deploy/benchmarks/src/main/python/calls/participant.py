@@ -1,4 +1,4 @@
-"""A guest who joins a call as the join page does (docs/reference/media-protocol.md), and counts what it receives."""
+"""A guest who joins a call as the join page does (docs/reference/spaces-protocol.md), and counts what it receives."""
 
 import asyncio
 import base64
