@@ -81,6 +81,13 @@ final class AdoptionScheduler {
         }
     }
 
+    /** Returns whether the sessions of a lost node are moving at the rate of a reconnect storm. */
+    boolean isStorm() {
+        synchronized (lock) {
+            return failovers.isStorm();
+        }
+    }
+
     /** Returns whether this node may now adopt a session on which a sender's later stanzas depend, and counts that adoption. */
     boolean tryEarlyAdoption() {
         synchronized (lock) {

@@ -82,10 +82,10 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         this.timers = sessions.context().timers();
         this.replicator = replicator;
         this.store = replicator.store();
-        // A node that is closing no longer ends the sessions without a state.
-        this.migration =
-                new SessionMigration(sessions, cluster, endpoints, replicator, id -> hasState(id) || !acceptsSessions);
         this.adoptions = new AdoptionScheduler(timers);
+        // A node that is closing no longer ends the sessions without a state.
+        this.migration = new SessionMigration(
+                sessions, cluster, endpoints, replicator, id -> hasState(id) || !acceptsSessions, adoptions::isStorm);
         this.fencedError = fencedError;
         replicator.router().setAdopter(this::adoptEarly);
         // This process has not seen the recent moves of the sessions that exist already.

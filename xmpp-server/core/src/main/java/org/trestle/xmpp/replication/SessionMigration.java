@@ -10,11 +10,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.budget.Priority;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
@@ -75,24 +77,30 @@ final class SessionMigration implements RemoteResumption {
     private final SessionReplicator replicator;
     private final Timers timers;
     private final TransferFallback fallback;
+    private final MoveBatcher batches;
     private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
 
     /** The number of each session's moves to this node that have timed out, and may still take effect. */
     private final Map<String, Integer> timedOutMoves = new ConcurrentHashMap<>();
 
-    /** @param isAdoptable whether other nodes may adopt a session that waits on this one */
+    /**
+     * @param isAdoptable whether other nodes may adopt a session that waits on this one
+     * @param isStorm whether a reconnect storm is in progress
+     */
     SessionMigration(
             Sessions sessions,
             Cluster cluster,
             Endpoints endpoints,
             SessionReplicator replicator,
-            Predicate<String> isAdoptable) {
+            Predicate<String> isAdoptable,
+            BooleanSupplier isStorm) {
         this.sessions = sessions;
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.replicator = replicator;
         this.timers = sessions.context().timers();
         this.fallback = new TransferFallback(cluster, replicator, timers);
+        this.batches = new MoveBatcher(timers, isStorm, cluster.tables()::batch);
         cluster.rpc()
                 .register(
                         ADOPTABLE_SUBJECT,
@@ -136,11 +144,16 @@ final class SessionMigration implements RemoteResumption {
 
     @Override
     public CompletionStage<ResumeResult> resume(XmppStream stream, Binding knownBinding, int acknowledged) {
+        Supplier<CompletionStage<Optional<Binding>>> move =
+                () -> moveHere(stream, knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos());
+        // Other users depend on a service, so its move is never delayed.
+        boolean mayWait =
+                knownBinding.waiting() && sessions.priorityOf(jid(knownBinding).bareJid()) != Priority.RESERVED;
         return migrate(
                 stream,
                 knownBinding,
                 acknowledged,
-                () -> moveHere(stream, knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
+                mayWait ? () -> batches.awaitBatch().thenCompose(due -> move.get()) : move);
     }
 
     /**
