@@ -65,6 +65,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
     }
 
     private static final class SessionMessages {
+        final String id;
         final Queue<Retained> messages = new ArrayDeque<>(4);
 
         /** The session's node, or null after that node has failed. */
@@ -73,6 +74,10 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
 
         /** Whether the session has been removed from the session directory. */
         boolean hasEnded;
+
+        SessionMessages(String id) {
+            this.id = id;
+        }
     }
 
     private final Cluster cluster;
@@ -154,7 +159,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             bytes += kept.footprint();
             Retained retained = new Retained(kept, hasContent, index, timers.now());
             for (Binding to : receivers) {
-                SessionMessages session = bySession.computeIfAbsent(to.session(), first -> new SessionMessages());
+                SessionMessages session = bySession.computeIfAbsent(to.session(), SessionMessages::new);
                 session.node = to.waiting() ? null : to.node();
                 session.messages.add(retained);
                 retained.receivers.add(session);
@@ -208,7 +213,7 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
 
     private void confirm(NodeId node, long epochEndIndex, long appliedIndex) {
         synchronized (lock) {
-            for (SessionMessages session : bySession.values()) {
+            for (SessionMessages session : List.copyOf(bySession.values())) {
                 while (node.equals(session.node)
                         && !session.messages.isEmpty()
                         && session.messages.element().index > epochEndIndex
@@ -216,13 +221,17 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
                     release(session.messages.element());
                 }
             }
-            bySession.values().removeIf(session -> session.messages.isEmpty());
         }
     }
 
     /** Forgets a message that one of its sessions has received. Needs the lock. */
     private void release(Retained retained) {
-        retained.receivers.forEach(session -> session.messages.remove(retained));
+        for (SessionMessages session : retained.receivers) {
+            session.messages.remove(retained);
+            if (session.messages.isEmpty()) {
+                bySession.remove(session.id);
+            }
+        }
         bytes -= retained.message.footprint();
     }
 
@@ -246,7 +255,6 @@ final class ArchivedMessageResendBuffer implements ClusterSessionDirectory.Liste
             SessionMessages session = bySession.get(before.session());
             if (session != null) {
                 List.copyOf(session.messages).forEach(this::release);
-                bySession.values().removeIf(each -> each.messages.isEmpty());
             }
         }
     }
