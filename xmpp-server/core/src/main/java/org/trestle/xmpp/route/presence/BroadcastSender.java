@@ -49,7 +49,7 @@ final class BroadcastSender {
         otherNodes().forEach(node -> sendTo(node, broadcast, session));
     }
 
-    List<NodeId> otherNodes() {
+    private List<NodeId> otherNodes() {
         return cluster.status().servers().stream()
                 .map(ClusterStatus.Peer::id)
                 .filter(node -> !node.equals(cluster.self()))

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -41,18 +42,25 @@ final class EarlierChangesQuery {
         });
     }
 
-    /** Passes a node's answer to the session's event loop. A node that is down has none. */
-    void ask(NodeId node, ClientSession session, int knownSeconds, Consumer<List<ContactChange>> onAnswer) {
+    /** Passes each other node's answer to the session's event loop. A node that is down has none. */
+    void ask(ClientSession session, int knownSeconds, Consumer<List<ContactChange>> onAnswer) {
         ByteBuf out = Unpooled.buffer();
         StanzaCodec.text(out, session.address().bareJid().toString());
         byte[] request = ByteBufUtil.getBytes(out.writeInt(knownSeconds));
-        Retry.within(
-                        timers,
-                        Retry.PAUSE,
-                        TIMEOUT,
-                        () -> cluster.rpc().call(node, SUBJECT, request),
-                        failure -> !session.isClosed() && mayAnswer(node))
-                .thenAccept(answer -> session.runLater(() -> onAnswer.accept(decode(answer))));
+        for (ClusterStatus.Peer peer : cluster.status().servers()) {
+            NodeId node = peer.id();
+            // Each session of a lost node would otherwise cause an attempt to connect to it.
+            boolean isLost = !peer.up() && cluster.standbys().epochOf(node) == 0;
+            if (!isLost && !node.equals(cluster.self())) {
+                Retry.within(
+                                timers,
+                                Retry.PAUSE,
+                                TIMEOUT,
+                                () -> cluster.rpc().call(node, SUBJECT, request),
+                                failure -> !session.isClosed() && mayAnswer(node))
+                        .thenAccept(answer -> session.runLater(() -> onAnswer.accept(decode(answer))));
+            }
+        }
     }
 
     private boolean mayAnswer(NodeId node) {

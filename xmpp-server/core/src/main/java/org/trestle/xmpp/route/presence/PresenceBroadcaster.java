@@ -298,9 +298,7 @@ public final class PresenceBroadcaster
             }
             knownTicks = (int) Math.max(0, ticks - TICK_MARGIN);
         }
-        sender.otherNodes()
-                .forEach(node ->
-                        earlierChanges.ask(node, session, knownTicks, changes -> writer.catchUp(session, changes)));
+        earlierChanges.ask(session, knownTicks, changes -> writer.catchUp(session, changes));
     }
 
     /** Returns whether a session that moves here may have missed changes from before this node's start. Needs the lock. */
