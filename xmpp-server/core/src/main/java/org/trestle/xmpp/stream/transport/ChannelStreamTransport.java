@@ -46,6 +46,7 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     private @Nullable ChannelHandlerContext context;
     private @Nullable ConnectionBufferLimiter guard;
     private @Nullable WorkShare share;
+    private @Nullable ReadCoalescer coalescer;
 
     /** @param framed whether each element is sent in a WebSocket frame of its own */
     protected ChannelStreamTransport(
@@ -135,6 +136,13 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
         }
 
         @Override
+        public void stopDelayingReads() {
+            if (coalescer != null) {
+                coalescer.stop();
+            }
+        }
+
+        @Override
         public long unparsedBytes() {
             return ChannelStreamTransport.this.unparsedBytes();
         }
@@ -210,6 +218,12 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     @Override
     public final void channelReadComplete(ChannelHandlerContext context) {
         limitReadSize();
+        if (input.mayDelayReads()) {
+            if (coalescer == null) {
+                coalescer = new ReadCoalescer(context.channel(), ReadCoalescer.MAX_DELAY);
+            }
+            coalescer.start();
+        }
         output.flushBatch();
         context.fireChannelReadComplete();
     }

@@ -60,6 +60,9 @@ public final class InboundFlowController {
         /** Enables or disables reading from the network. */
         void read(boolean on);
 
+        /** Called while {@link #mayDelayReads} is false. */
+        default void stopDelayingReads() {}
+
         /** Returns the memory that holds input for {@link #next}. */
         long unparsedBytes();
 
@@ -402,7 +405,20 @@ public final class InboundFlowController {
         connection.abort();
     }
 
+    /** Returns whether small input may stay in the socket for a moment, because nothing waits for it and it would queue here anyway. */
+    boolean mayDelayReads() {
+        return backlog != null
+                && backlog.bytes() >= LONG_BACKLOG_BYTES
+                && mode == Mode.USUAL
+                && priority != Priority.RESERVED
+                && policy != null
+                && !policy.needsAcknowledgement();
+    }
+
     private void updateReading() {
+        if (!mayDelayReads()) {
+            connection.stopDelayingReads();
+        }
         boolean on = !hasUnparsed && (suspensions == 0 || mode == Mode.ALL);
         if (on != reading && !disconnected) {
             reading = on;

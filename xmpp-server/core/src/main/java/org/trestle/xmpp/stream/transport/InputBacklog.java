@@ -1,8 +1,11 @@
 package org.trestle.xmpp.stream.transport;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -18,7 +21,26 @@ final class InputBacklog {
     private static final int TOKEN_OVERHEAD_BYTES = 160;
     private static final int ATTRIBUTE_OVERHEAD_BYTES = 72;
 
-    private record Entry(Token token, int bytes) {}
+    /**
+     * A token. The garbage collector copies every object of a backlog repeatedly, so a stanza whose start tag differs from its
+     * predecessor's only in the ID takes just this object and one array.
+     *
+     * @param token the token itself or, if {@code idAndContent} is not null, an earlier one with the same start tag and another ID
+     * @param idAndContent the stanza's ID in UTF-8, followed by its content
+     */
+    private record Entry(Token token, byte @Nullable [] idAndContent, int idBytes, int bytes) {
+        Entry(Token token, int bytes) {
+            this(token, null, 0, bytes);
+        }
+
+        Token unpack() {
+            if (idAndContent == null || !(token instanceof Token.Child model)) {
+                return token;
+            }
+            StartTag tag = withId(model.tag(), new String(idAndContent, 0, idBytes, StandardCharsets.UTF_8));
+            return new Token.Child(tag, Arrays.copyOfRange(idAndContent, idBytes, idAndContent.length));
+        }
+    }
 
     private final Deque<Entry> entries = new ArrayDeque<>(0);
     private final EvictingMemoryBudget budget;
@@ -56,11 +78,20 @@ final class InputBacklog {
         bytes += entry.bytes;
     }
 
+    private static StartTag withId(StartTag tag, String id) {
+        Attribute[] attributes = tag.attributes().toArray(Attribute[]::new);
+        for (int i = 0; i < attributes.length; i++) {
+            if (attributes[i].name().equals("id") && attributes[i].namespace().isEmpty()) {
+                attributes[i] = new Attribute("id", id);
+            }
+        }
+        return new StartTag(tag.namespace(), tag.name(), List.of(attributes), tag.defaultNamespace());
+    }
+
     /** The stanzas of a batch repeat their type and addresses, so each shares these with its predecessor. */
     private Entry compact(Token.Child child) {
-        List<Attribute> earlier = !isEmpty() && entries.getLast().token instanceof Token.Child last
-                ? last.tag().attributes()
-                : List.of();
+        StartTag previous = !isEmpty() && entries.getLast().token instanceof Token.Child last ? last.tag() : null;
+        List<Attribute> earlier = previous == null ? List.of() : previous.attributes();
         StartTag tag = child.tag();
         Attribute[] attributes = tag.attributes().toArray(Attribute[]::new);
         int size = sizeOf(child)
@@ -79,6 +110,16 @@ final class InputBacklog {
                         + each.value().length();
             }
         }
+        String id = Objects.requireNonNullElse(tag.attribute("id"), "");
+        if (previous != null && withId(previous, id).equals(tag)) {
+            Entry last = entries.getLast();
+            // A model has no content, which would otherwise stay in memory after its own stanza has been handled.
+            Token model = last.idAndContent == null ? new Token.Child(previous, new byte[0]) : last.token;
+            byte[] idBytes = id.getBytes(StandardCharsets.UTF_8);
+            byte[] packed = Arrays.copyOf(idBytes, idBytes.length + child.content().length);
+            System.arraycopy(child.content(), 0, packed, idBytes.length, child.content().length);
+            return new Entry(model, packed, idBytes.length, size);
+        }
         StartTag shared = new StartTag(tag.namespace(), tag.name(), List.of(attributes), tag.defaultNamespace());
         return new Entry(new Token.Child(shared, child.content()), size);
     }
@@ -90,7 +131,7 @@ final class InputBacklog {
             return null;
         }
         bytes -= first.bytes;
-        return first.token;
+        return first.unpack();
     }
 
     boolean isEmpty() {

@@ -50,6 +50,7 @@ final class InboundFlowControllerTest {
     private boolean acceptsOutput = true;
     private boolean ended;
     private boolean endDeferred;
+    private boolean isDelayingReads;
 
     private final class FakeConnection implements InboundFlowController.Connection, InputPolicy, FairScheduler.Host {
         private final FairScheduler scheduler = new FairScheduler(this, () -> handled.size() * NANOS_PER_TOKEN);
@@ -104,6 +105,11 @@ final class InboundFlowControllerTest {
         @Override
         public void read(boolean on) {
             reading = on;
+        }
+
+        @Override
+        public void stopDelayingReads() {
+            isDelayingReads = false;
         }
 
         @Override
@@ -186,6 +192,26 @@ final class InboundFlowControllerTest {
         assertEquals(2000, handled.size());
         assertTrue(reading);
         assertEquals(0, budget.used());
+    }
+
+    @Test
+    void readsAreDelayedOnlyBehindALongBacklogThatNeedsNoAcknowledgement() {
+        receive(10, STANZA);
+        assertFalse(input.mayDelayReads());
+        receive(10, STANZA);
+        assertTrue(input.mayDelayReads());
+        window = 0;
+        assertFalse(input.mayDelayReads());
+        window = Integer.MAX_VALUE;
+
+        isDelayingReads = true;
+        resume();
+        assertFalse(isDelayingReads);
+
+        input.open(connection, Priority.RESERVED);
+        input.wanted(false);
+        receive(20, STANZA);
+        assertFalse(input.mayDelayReads(), "calls wait for a bridge's acknowledgements");
     }
 
     @Test
