@@ -123,6 +123,10 @@ final class LauncherArgumentsTest {
         assertTrue(
                 javaArguments("run").containsAll(List.of("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching")),
                 "cached machine code may not run on this processor");
+        assertEquals(
+                option.equals("AOTCache"),
+                javaArguments("run").contains("-XX:Tier2InvokeNotifyFreqLog=15"),
+                "only cached profiles let a method wait for the optimizing compiler in fast code");
 
         Files.writeString(lib.resolve("core.jar"), "changed");
         assertFalse(javaArguments("run").contains(cache));
