@@ -195,6 +195,21 @@ final class PackageIT {
         runInside("sh", "-c", "! systemctl is-active trestle");
     }
 
+    @Test
+    void theCacheIsRenewedInTheBackgroundAfterAnUpgradeAndAfterAnUpdateOfJava() throws Exception {
+        bootWithPackage();
+        shell("dpkg -i /trestle.deb");
+        String release = "$(dirname $(readlink -f /usr/bin/java))/../release";
+        String updateJava = "sed -i 's/^JAVA_VERSION=\"[0-9.]*/&.1/' " + release
+                + " && dpkg-trigger --by-package=trestle" + " /usr/lib/jvm && dpkg --triggers-only --pending";
+        for (String change : List.of("dpkg -i /trestle.deb", updateJava)) {
+            shell(change);
+            shell("while systemctl --quiet is-active trestle-prepare; do sleep 1; done");
+            assertContains("is current", shell("trestle prepare --if-outdated"));
+            assertContains("Cluster: STANDALONE", shell("trestle status"));
+        }
+    }
+
     /** The layouts of docs/how-to/install.md. Each script moves the data of a stopped node. */
     private enum Layout {
         VOLUME("/var/lib/trestle", false, """
