@@ -63,7 +63,7 @@ final class PublishedPages {
                 *JIT* is the part of the CPU time that Java's compilers still used. See the [method](../reference/benchmarks.md#method), and
                 [what limits the figures](../contributing/profile.md).
 
-                """).append(origins(all));
+                """).append(origins(all)).append(Goal.section(all));
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
                 .append(results.fill(workload.conditions + " Samples per server: {rounds}. Load average: {load}.\n\n"))
                 .append(results.table())

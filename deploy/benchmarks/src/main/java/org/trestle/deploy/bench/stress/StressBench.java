@@ -25,7 +25,7 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 public final class StressBench {
     public static final String CONDITIONS =
             "{rooms} rooms of five use TLS and resumption, with archives and the default lease. The senders do not wait for"
-                    + " answers. The warm-up lasts {warm-up} s, and the overload {seconds} s. Without an added delay, a flush took {fsync} ms.";
+                    + " answers. The warm-up lasts {warm-up} s, and each overload {seconds} s. Without an added delay, a flush took {fsync} ms.";
 
     static final int NODES = 3;
 
@@ -35,7 +35,7 @@ public final class StressBench {
               --meetings N       rooms of five (default 100)
               --warm-up N        seconds at saturation before the slow flushes or the overload (default 120)
               --seconds N        duration of the overload; the other measurements take fractions of it (default 60)
-              --samples N        samples of each delay of the flushes (default 3)
+              --samples N        samples of each delay of the flushes, and of the overload (default 3)
             """);
 
     private static final int LIGHT_RATE = 300;
@@ -109,7 +109,7 @@ public final class StressBench {
         }
         if (only.contains("overload")) {
             workloads.add(new StressWorkload(
-                    "Overload", ResultUnits.OVERLOAD_INCIDENTS, 4 * seconds, usual, rooms, this::overload));
+                    "Overload", ResultUnits.OVERLOAD_INCIDENTS, 4 * samples * seconds, usual, rooms, this::overload));
         }
         if (only.contains("loops")) {
             workloads.add(new StressWorkload(
@@ -174,30 +174,38 @@ public final class StressBench {
         awaitCompilers(load);
         try (LoadGenerator quiet = new LoadGenerator(LoadGenerator.LOOPBACK_NETWORK, load.senders())) {
             Bystanders bystanders = new Bystanders(quiet, load);
-            double before = peak(load);
-            int offered = (int) (OVERLOAD_FACTOR * before);
-            TrafficDriver senders = load.offer(offered, seconds);
-            bystanders.start();
-            TrafficMeasurement measured = senders.measure(seconds);
-            senders.stop();
-            int backlog = senders.backlog();
-            boolean alarm = load.cluster.console().run(0, "alarms", "--json").contains("\"type\":\"overloaded\"");
-            List<SecondaryResult> results = bystanders.finish();
-            load.drain(senders);
-            double after = peak(load);
-            String note = String.format(
-                    Locale.ROOT,
-                    "%s; peak %,.0f/s before and %,.0f/s after; %,d/s offered, which left a backlog of %,d",
-                    measured.describe(),
-                    before,
-                    after,
-                    offered,
-                    backlog);
-            double loss = 100 * (1 - measured.perSecond() / Math.max(before, after));
-            results.add(new SecondaryResult(ResultUnits.THROUGHPUT_LOSS, loss, note, List.of()));
-            results.add(new SecondaryResult(ResultUnits.MISSING_ALARM, alarm ? 0 : 1, List.of()));
+            List<SecondaryResult> results = new ArrayList<>();
+            for (int sample = 0; sample < samples; sample++) {
+                results.addAll(overloadOnce(load, bystanders));
+            }
             return results;
         }
+    }
+
+    private List<SecondaryResult> overloadOnce(RoomLoad load, Bystanders bystanders) throws IOException {
+        double before = peak(load);
+        int offered = (int) (OVERLOAD_FACTOR * before);
+        TrafficDriver senders = load.offer(offered, seconds);
+        bystanders.start();
+        TrafficMeasurement measured = senders.measure(seconds);
+        senders.stop();
+        int backlog = senders.backlog();
+        boolean alarm = load.cluster.console().run(0, "alarms", "--json").contains("\"type\":\"overloaded\"");
+        List<SecondaryResult> results = bystanders.finish();
+        load.drain(senders);
+        double after = peak(load);
+        String note = String.format(
+                Locale.ROOT,
+                "%s; peak %,.0f/s before and %,.0f/s after; %,d/s offered, which left a backlog of %,d",
+                measured.describe(),
+                before,
+                after,
+                offered,
+                backlog);
+        double loss = 100 * (1 - measured.perSecond() / Math.max(before, after));
+        results.add(new SecondaryResult(ResultUnits.THROUGHPUT_LOSS, loss, note, List.of()));
+        results.add(new SecondaryResult(ResultUnits.MISSING_ALARM, alarm ? 0 : 1, List.of()));
+        return results;
     }
 
     /**

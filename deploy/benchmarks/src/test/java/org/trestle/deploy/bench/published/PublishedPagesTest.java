@@ -100,6 +100,30 @@ final class PublishedPagesTest {
     }
 
     @Test
+    void aGoalIsARatioOfMediansOrTheWorstOverload(@TempDir Path checkout) throws IOException {
+        String storms = pagesWith(checkout.resolve("storms"), PublishedWorkload.FAILOVER, """
+                workload|Young|seconds until all are back
+                sample|Trestle|11
+                sample|Trestle|12
+                sample|Trestle|30
+                sample|ejabberd, three nodes|10
+                workload|Warm|seconds until those of one node are back
+                sample|Trestle|1
+                """)
+                .page();
+        assertTrue(storms.contains("just started | 1.20 | 1.2 | [met]"), storms);
+        assertTrue(storms.contains("warm nodes |  | 0.9 | [not measured]"), storms);
+        String overload = pagesWith(checkout.resolve("overload"), PublishedWorkload.STRESS, """
+                workload|Overload|throughput in % below the peak
+                sample|Trestle|5
+                sample|Trestle|21
+                sample|Trestle|6
+                """)
+                .page();
+        assertTrue(overload.contains("below the peak | 21.0 | 20 | [**missed**]"), overload);
+    }
+
+    @Test
     void theThroughputIsLimitedByTheCoresOrTheBusiestThread(@TempDir Path checkout) throws IOException {
         String page = pagesWith(checkout, PublishedWorkload.MEETINGS, """
                 workload|Meetings|saturated, CPU µs/message
