@@ -69,6 +69,7 @@ final class ManualLinksTest {
             how-to/install.md            | Build the ARM archive                  | the release build
             how-to/sizing.md             | Set the heap size                      | the launcher
             contributing/profile.md      | Warm-up                                | the launcher
+            bench/profile.md             | Warm-up                                | the launcher of 1.0.0
             reference/restarts.md        | Stops that cannot be canceled          | trestle-shutdown.service
             reference/call-bridges.md    | The protocol of browser calls          | the scripts of the join page
             reference/spaces-protocol.md | The protocol of browser calls          | the scripts of the join page
