@@ -13,8 +13,11 @@ import java.io.UncheckedIOException;
 /**
  * The encoding of row values and small inter-node messages: one byte with the format version, followed by the fields.
  *
- * @param version starts at 1; a later version reads what an earlier one wrote, and an earlier version rejects a later
- *     format
+ * <p>An instance reads only its own version. It rejects a later version as newer, and an earlier one as damaged, so raising the
+ * version of an existing instance makes the stored rows unreadable. A new format needs a further instance, and a decoder that
+ * selects the instance by the first byte, as in {@code AccountRow}.
+ *
+ * @param version starts at 1
  */
 public record VersionedEncoding(int version) {
 
@@ -47,7 +50,7 @@ public record VersionedEncoding(int version) {
     }
 
     /**
-     * Decodes the bytes. Throws {@link UnreadableDataException} if they are corrupt or have a newer version, and no other
+     * Decodes the bytes. Throws {@link UnreadableDataException} if they are corrupt or have another version, and no other
      * exception.
      */
     public <T> T read(byte[] bytes, Reader<T> fields) {
