@@ -215,7 +215,7 @@ final class SettingsFileTest {
             operator.save("s.conf", "call-bridges.cb1.secret { " + reference + " }");
             assertTrue(operator.attempt(node, "settings apply s.conf", admin)
                     .text()
-                    .contains("not read over SSH or HTTPS"));
+                    .contains("cannot be read over SSH or HTTPS"));
         }
         operator.save("s.conf", "motd = hello");
         CommandDispatcher.ConsoleUser audit =

@@ -92,8 +92,7 @@ public final class BytestreamsFeature implements Feature {
         }
         List<Login> logins = new ArrayList<>(List.of(new Login(account.toString(), credential)));
         // The target's session may be on another node. A credential that is issued now for its device ends with the
-        // same
-        // revocations as the session's own.
+        // same revocations as the session's own.
         Binding binding = target instanceof FullJid full
                 ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
                 : null;

@@ -48,8 +48,7 @@ final class BridgeHeartbeatMonitor {
         synchronized (expiries) {
             expireAfter(HEARTBEAT_TIMEOUT, host);
             // A bridge can fail together with the node that received its heartbeats, as in the loss of a site. Its
-            // second
-            // connection would keep it available until that times out.
+            // second connection would keep it available until that times out.
             for (AvailableCallBridge other : hosts.available()) {
                 Expiry pending = expiries.get(other.domain());
                 if (!other.domain().equals(host.domain())

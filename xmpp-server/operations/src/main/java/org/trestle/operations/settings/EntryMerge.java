@@ -297,7 +297,7 @@ final class EntryMerge<T> {
     // The record.
 
     /**
-     * Returns the record for the present state.
+     * Returns what to remember about this entry for the next application of the settings file.
      *
      * @param before the entry before a command of this run, whose changes are no revocations; or null
      */

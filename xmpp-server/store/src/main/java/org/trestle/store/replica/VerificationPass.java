@@ -240,8 +240,7 @@ final class VerificationPass {
 
     private static CopyVerdict verdict(Digests digests) {
         // Two new replicas may have copied from the same damaged source, so an unverified replica is a reference only
-        // if
-        // there is no other. That is the case when two nodes have filled each other's gaps.
+        // if there is no other. That is the case when two nodes have filled each other's gaps.
         boolean anyVerified = digests.peers().values().stream().anyMatch(ReplicaDigest::verified);
         List<ReplicaDigest> references = digests.peers().values().stream()
                 .filter(answer -> answer.verified() || !anyVerified)

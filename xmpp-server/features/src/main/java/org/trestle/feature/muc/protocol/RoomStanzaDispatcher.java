@@ -435,8 +435,7 @@ public final class RoomStanzaDispatcher {
         // previous node.
         boolean mayBeDuplicate = hasMigrated(sender) || isConnector(sender) || (isRemote && position.mayBeResent());
         // A remote occupant outlives its server's streams, so the stream and not the room keeps its highest number.
-        // That
-        // excludes a message that unlocks the room, because those of the stream's other senders can overtake it.
+        // That excludes a message that unlocks the room, because those of the stream's other senders can overtake it.
         int number = isRemote ? 0 : position.sequenceNumber();
         StreamPosition serverStream = isRemote && !unlocks ? position : null;
         if (sender instanceof UserSession client && client.wasCommitted(number)) {

@@ -90,8 +90,7 @@ public final class TurnReachabilityCheck {
         // The relay check in a browser tests only the nodes' relays.
         String howToVerify = RUN_PROBE + (edges.isEmpty() ? "; or open /relay-check in a browser there" : "");
         // A relayed call answers the question. It need not touch the relay ports from outside, as when the call bridge
-        // is
-        // inside, so whatever is untested is still listed but no longer keeps the answer open.
+        // is inside, so whatever is untested is still listed but no longer keeps the answer open.
         Set<HealthCheckCategory> inDoubt = media.hasRelayedCall ? Set.of() : MEDIA;
         media.untested.forEach((ports, names) -> media.found.add(DiagnosticFinding.notVerified(
                 Layer.NETWORK,

@@ -62,8 +62,7 @@ public final class ExtDiscoFeature implements Feature {
                         boolean isOutside = isOutside(context, request);
                         Side side = isOutside ? outside : inside;
                         // Unsubscribe the requester from the updates for the other kind of connection. A resumed
-                        // session may
-                        // have switched between an edge proxy and a direct connection.
+                        // session may have switched between an edge proxy and a direct connection.
                         (isOutside ? inside : outside).push().forget(request.iq());
                         list(context, side, request);
                     }
