@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.trestle.admin.capability.NodeContext;
-import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.ssh.SshCommands;
 import org.trestle.admin.ssh.SshListenerStatus;
 import org.trestle.admin.ssh.SshService;
@@ -27,6 +26,7 @@ import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.operations.certificates.acme.HttpChallengeRoute;
 import org.trestle.operations.certificates.acme.TlsAlpnChallengeService;
 import org.trestle.operations.sharedport.SharedPortSubsystem;
+import org.trestle.operations.web.InterfaceCapability;
 import org.trestle.operations.web.PublicHttpServers;
 import org.trestle.operations.web.WebServerSubsystem;
 import org.trestle.operations.web.WebService;
@@ -72,24 +72,21 @@ final class AdminInterfaceWiring {
         this.sshEndpoint = new SshListenerStatus(options.ssh(), config.data());
     }
 
-    Subsystem sshCommands() {
-        return new SshCommands(new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint));
+    SshCommands.Dependencies forSsh() {
+        return new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint);
     }
 
-    /** Adds the interfaces. They serve the commands, routes and protocols that have been added before. */
-    void install() throws ConsoleException {
-        NodeHooks hooks = node.hooks();
-        CommandDispatcher commands = new CommandDispatcher(hooks.commands());
+    /** Builds the interfaces. They serve the commands, routes and protocols that have been added before. */
+    InterfaceCapability.Parts interfaces() throws ConsoleException {
+        CommandDispatcher commands = new CommandDispatcher(node.hooks().commands());
         new NodePublicHostnameStore(cluster).publish(config.node().publicName(), runtime.timers);
         WebService.Dependencies webDependencies = webDependencies(commands.commands());
         WebService web = new WebService(webDependencies);
         routes = web.server().routes();
         monitoring.reachability.observe(web.server());
 
-        hooks.add(new WebServerSubsystem(web));
-        hooks.add(edgeTunnels(webDependencies));
-        hooks.add(sharedPort(web));
-        hooks.add(ssh(commands));
+        return new InterfaceCapability.Parts(
+                List.of(new WebServerSubsystem(web), edgeTunnels(webDependencies), sharedPort(web), ssh(commands)));
     }
 
     /** Returns the routes of the HTTPS server, once it is installed. */

@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.base.budget.RequestCostLimiter;
@@ -20,7 +21,7 @@ import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Declares the limits of the modules below the capabilities, and those of the packaged call bridge. */
 final class CoreLimits {
-    static final Capability DECLARATION = Capability.builder()
+    static final Capability<NodeContext> DECLARATION = Capability.builder()
             .limits(() -> List.of(
                     StateBudgets.STATE,
                     StateBudgets.STATE_MESSAGES,

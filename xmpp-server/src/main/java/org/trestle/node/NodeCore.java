@@ -20,46 +20,33 @@ import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
 import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.groups.SharedRosterSync;
-import org.trestle.feature.imports.MigrationDependencies;
-import org.trestle.feature.pubsub.StoreBackedPubSubAdministration;
-import org.trestle.feature.pubsub.admin.PubSubCommands;
 import org.trestle.feature.turn.TurnAdminOperations;
-import org.trestle.migration.MigrationCommands;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
-import org.trestle.operations.certificates.usage.CertificateUsageCommands;
+import org.trestle.operations.certificates.CertificateCapability;
 import org.trestle.operations.certificates.usage.LocalCertificateUses;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.ClusterSecretCheck;
-import org.trestle.operations.cluster.MachineCommands;
 import org.trestle.operations.cluster.NodeAddressUpdater;
+import org.trestle.operations.diagnostics.HostCapability;
 import org.trestle.operations.diagnostics.doctor.HostResources;
-import org.trestle.operations.diagnostics.journal.JournalCommands;
-import org.trestle.operations.diagnostics.probe.ProbeCommands;
+import org.trestle.operations.diagnostics.monitoring.MonitoringCapability;
 import org.trestle.operations.diagnostics.support.KnownSecrets;
 import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
-import org.trestle.operations.drain.DrainCommands;
+import org.trestle.operations.drain.DrainCapability;
 import org.trestle.operations.drain.NodeDrain;
-import org.trestle.operations.drain.RestartSlotCommands;
-import org.trestle.operations.drain.SiteDrain;
-import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.restart.InstalledConfigCheck;
-import org.trestle.operations.sites.SiteAlarms;
 import org.trestle.operations.sites.SiteAnalyzer;
-import org.trestle.operations.sites.SiteCommands;
+import org.trestle.operations.sites.SiteCapability;
 import org.trestle.operations.sites.TimeoutCheck;
-import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.operations.store.MemberRemovalGuard;
-import org.trestle.operations.store.PostgresCommands;
 import org.trestle.operations.store.StoreBackup;
 import org.trestle.operations.store.StoreCommands;
-import org.trestle.operations.xmpp.DomainCommands;
-import org.trestle.operations.xmpp.XmppSubsystem;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
-import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.DestructiveOperationLock;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.UserNameArguments;
@@ -71,13 +58,11 @@ import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.process.StartException;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.store.postgres.PostgresAdministration;
-import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.store.replica.StoreHealth;
 
 /**
  * The core of a node, on which the {@link Capabilities} are installed. Each part is built from the earlier ones. The
- * methods create those subsystems of the core that have too many dependencies for a line in that list.
+ * methods collect the parts of those capabilities that need too many for a line in that list.
  */
 final class NodeCore {
     final NodeRuntime runtime;
@@ -128,6 +113,7 @@ final class NodeCore {
                 timers,
                 runtime.metrics,
                 runtime.random,
+                Capabilities.declarations(),
                 hooks);
         hooks.parts().provide(TurnAdminOperations.class, services.turn);
         hooks.setUserNames(new UserNameArguments(runtime.settings::domain, access.accounts::exists));
@@ -175,23 +161,37 @@ final class NodeCore {
 
     /** Installs the capabilities, and returns their subsystems in start order. */
     List<Subsystem> installCapabilities() throws IOException, ConfigurationException, ConsoleException {
-        Capabilities.install(context, this);
+        for (Capabilities.Entry<?> entry : Capabilities.LIST) {
+            entry.install(context, this);
+        }
         NodeHooks hooks = context.hooks();
         hooks.alarms().forEach(monitoring.alarms::add);
         hooks.backupSections().forEach(backups::add);
         return hooks.subsystems();
     }
 
-    Subsystem xmppSubsystem() {
-        return new XmppSubsystem(cluster, membership, access.callBridges, runtime.settings, identities, services.xmpp);
+    MonitoringCapability.Parts forMonitoring() {
+        return new MonitoringCapability.Parts(
+                services.sessions,
+                monitoring.watch,
+                monitoring.timeline,
+                options.cluster().lease());
     }
 
-    Subsystem domainCommands() {
-        return new DomainCommands(cluster, access.callBridges, runtime.settings, identities, services.xmpp);
+    ClusterCapability.Parts forCluster() {
+        return new ClusterCapability.Parts(
+                membership,
+                pkiFiles,
+                services.xmpp,
+                monitoring.restarts,
+                cluster,
+                address -> NodeAddressUpdater.adopt(config.node(), runtime.network, address),
+                cluster.certificates(),
+                access.clusterKey);
     }
 
-    CallsCapability.Dependencies forCalls() {
-        return new CallsCapability.Dependencies(
+    CallsCapability.Parts forCalls() {
+        return new CallsCapability.Parts(
                 new CallLocator.LocalBridges(
                         services.service::callBridges, services.service::sendIq, services.service::mayReturn),
                 services.failoverHosts,
@@ -209,19 +209,16 @@ final class NodeCore {
                 services.xmppSettings::federateWith);
     }
 
-    Subsystem certificateUsageCommands() {
-        return new CertificateUsageCommands(
-                new ClusterQuery(cluster),
+    CertificateCapability.Parts forCertificates() {
+        return new CertificateCapability.Parts(
+                pkiFiles,
                 new LocalCertificateUses(services.keys, services.turn),
-                services.queryExecutor);
+                services.queryExecutor,
+                services.acme);
     }
 
-    Subsystem probeCommands() {
-        return new ProbeCommands(access.callBridges, monitoring.diagnosis.probe(), monitoring.diagnosis.portProbe());
-    }
-
-    Subsystem backupCommands() {
-        return new BackupCommands(new BackupCommands.Dependencies(
+    BackupCommands.Dependencies forBackups() {
+        return new BackupCommands.Dependencies(
                 cluster,
                 cluster,
                 backups,
@@ -230,55 +227,10 @@ final class NodeCore {
                 services.turn,
                 services.changes,
                 access.accounts,
-                access.deletedNames));
+                access.deletedNames);
     }
 
-    Subsystem postgresCommands() {
-        return new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster));
-    }
-
-    Subsystem migrationCommands() {
-        return new MigrationCommands(new MigrationDependencies(
-                cluster, access.accounts, runtime.settings, runtime.store, timers, runtime.random));
-    }
-
-    Subsystem pubSubCommands() {
-        return new PubSubCommands(
-                cluster, new StoreBackedPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor));
-    }
-
-    Subsystem clusterSecretCheck() {
-        return new ClusterSecretCheck(options.cluster().secret());
-    }
-
-    MachineCommands machineCommands() {
-        return new MachineCommands(
-                cluster,
-                cluster,
-                address -> NodeAddressUpdater.adopt(options.node().node(), runtime.network, address));
-    }
-
-    Subsystem siteCommands() {
-        NodeHooks hooks = context.hooks();
-        SiteAnalyzer analyzer = new SiteAnalyzer(
-                cluster,
-                () -> services.relays.all().stream()
-                        .map(known -> known.relay().node())
-                        .toList(),
-                hooks::siteServices,
-                FileCopies.of(hooks.parts()).inOneSite());
-        hooks.addAlarms(new SiteAlarms(analyzer, cluster.siteRecovery()));
-        hooks.addAlarms(new WitnessAlarms(cluster));
-        ClusterConfig timing = options.cluster();
-        return new SiteCommands(
-                analyzer,
-                cluster.siteRecovery(),
-                new TimeoutCheck(timing.election(), timing.request(), timing.lease()),
-                member -> runtime.store.health(member).thenApply(StoreHealth::isComplete));
-    }
-
-    /** Adds the commands that drain this node or a site, and those of the restart slot. */
-    void installDrains() {
+    DrainCapability.Parts forDrains() {
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
                 cluster,
                 services.xmpp,
@@ -287,28 +239,39 @@ final class NodeCore {
                 config.node().sharedPort(),
                 config.listen().shared(),
                 timers));
-        NodeHooks hooks = context.hooks();
-        hooks.add(new DrainCommands(drain));
-        hooks.add(new RestartSlotCommands(
-                cluster,
-                timers,
+        return new DrainCapability.Parts(
+                drain,
                 monitoring.restarts,
                 InstalledConfigCheck.ofThisProcess(options.arguments())::require,
-                () -> drain.hasResumedStandbyRole() && runtime.store.health().isComplete(),
-                hooks::subsystems));
-        hooks.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
-                cluster,
-                drain,
-                hooks,
-                services.edges.control(),
-                CallsCapability.stores(context).calls(),
-                timers,
-                runtime.metrics))));
+                () -> runtime.store.health().isComplete(),
+                services.edges.control());
     }
 
-    Subsystem supportCommands() {
+    SiteCapability.Parts forSites() {
         NodeHooks hooks = context.hooks();
-        hooks.addSecrets(() -> PostgresSettings.secrets(cluster.tables()));
+        SiteAnalyzer analyzer = new SiteAnalyzer(
+                cluster,
+                () -> services.relays.all().stream()
+                        .map(known -> known.relay().node())
+                        .toList(),
+                hooks::siteServices,
+                FileCopies.of(hooks.parts()).inOneSite());
+        ClusterConfig timing = options.cluster();
+        return new SiteCapability.Parts(
+                analyzer,
+                cluster.siteRecovery(),
+                new TimeoutCheck(timing.election(), timing.request(), timing.lease()),
+                member -> runtime.store.health(member).thenApply(StoreHealth::isComplete));
+    }
+
+    HostCapability.Parts forHost() {
+        return new HostCapability.Parts(List.of(
+                monitoring.diagnosis.hostChecks(),
+                new ClusterSecretCheck(options.cluster().secret()),
+                monitoring.addresses));
+    }
+
+    SupportCommands.Dependencies forSupport() {
         NodeInfoCollector info = new NodeInfoCollector(new NodeInfoCollector.Dependencies(
                 options.source().given(),
                 services.changes::current,
@@ -319,20 +282,14 @@ final class NodeCore {
                         services.turn.identity().now()),
                 () -> HostResources.now(config.data()),
                 timers::now));
-        KnownSecrets secrets = new KnownSecrets(access.callBridges, hooks::secrets);
-        return new SupportCommands(
-                new CommandDispatcher(hooks.commands()),
-                new SupportCommands.Dependencies(
-                        new ClusterQuery(cluster),
-                        monitoring.watch,
-                        info,
-                        secrets,
-                        access.callBridges,
-                        services.queryExecutor,
-                        timers::now));
-    }
-
-    JournalCommands journalCommands() {
-        return new JournalCommands(monitoring.timeline, options.cluster().lease());
+        KnownSecrets secrets = new KnownSecrets(access.callBridges, context.hooks()::secrets);
+        return new SupportCommands.Dependencies(
+                new ClusterQuery(cluster),
+                monitoring.watch,
+                info,
+                secrets,
+                access.callBridges,
+                services.queryExecutor,
+                timers::now);
     }
 }

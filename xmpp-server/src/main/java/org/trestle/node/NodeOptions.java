@@ -69,7 +69,7 @@ record NodeOptions(
                 InstallationEnvironment.current().startCommand(file, data),
                 new Programs.Arguments(file, data),
                 options);
-        for (Capability capability : Capabilities.declarations()) {
+        for (Capability<?> capability : Capabilities.declarations()) {
             capability.checkOptions(options);
         }
         OutboundHttpOptions.read(options);

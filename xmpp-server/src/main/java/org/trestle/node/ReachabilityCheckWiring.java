@@ -12,19 +12,18 @@ import org.trestle.feature.reachability.ExternalTrafficTracker;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.admin.ProbeReportRoute;
 import org.trestle.feature.reachability.admin.PublicHostnameChecks;
+import org.trestle.feature.reachability.admin.ReachabilityCapability;
 import org.trestle.feature.reachability.admin.ReachabilityCommands;
 import org.trestle.feature.reachability.admin.UnexpectedHostHeaderDetector;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.runtime.console.Subsystem;
 
 /**
  * Builds the checks of whether the node is reachable from outside its network. The checks observe incoming client
  * connections and TURN traffic as evidence of reachability.
  */
 final class ReachabilityCheckWiring {
-    final Subsystem commands;
-    final Subsystem hostnameChecks;
+    final ReachabilityCapability.Parts checks;
     private final ReachabilityReportStore store;
 
     /** @param threads runs blocking checks */
@@ -60,14 +59,14 @@ final class ReachabilityCheckWiring {
                 runtime.timers::nanos,
                 runtime.timers::now);
         store = new ReachabilityReportStore(parts);
-        commands = new ReachabilityCommands(
+        checks = new ReachabilityCapability.Parts(
                 store,
                 new ReachabilityCommands.Dependencies(
                         lifetime -> services.relays.login(ExternalTrafficTracker.PROBE_ACCOUNT, lifetime),
                         () -> !services.externalRelays.list().isEmpty(),
                         edges,
-                        runtime.random));
-        hostnameChecks = new PublicHostnameChecks(parts, services.resolver, threads);
+                        runtime.random),
+                new PublicHostnameChecks(parts, services.resolver, threads));
     }
 
     ProbeReportRoute route(AdminAuthenticator administrators) {

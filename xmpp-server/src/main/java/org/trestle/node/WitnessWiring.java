@@ -119,12 +119,16 @@ final class WitnessWiring {
         CommandDispatcher commands = new CommandDispatcher(
                 Stream.concat(
                                 Stream.concat(
-                                                membership.commands().stream(),
+                                                CommandDefinition.bind(ClusterCommands.definitions(), membership)
+                                                        .stream(),
                                                 CommandDefinition.bind(MachineCommands.definitions(), machines)
                                                         .stream())
                                         .filter(command -> CLUSTER_COMMANDS.contains(
                                                 command.path().get(2))),
-                                Stream.of(restarts.commands(), doctor.commands(), status)
+                                Stream.of(
+                                                CommandDefinition.bind(RestartSlotCommands.definitions(), restarts),
+                                                CommandDefinition.bind(Doctor.definitions(), doctor),
+                                                status)
                                         .flatMap(List::stream))
                         .toList(),
                 OTHER_COMMAND);

@@ -27,6 +27,7 @@ import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupAgeAlarm;
 import org.trestle.operations.backup.schedule.BackupScheduleCommands;
 import org.trestle.operations.backup.schedule.BackupScheduler;
+import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 
 /** Scheduled backups of two members that share a directory, with a clock that the test advances. */
@@ -77,7 +78,10 @@ final class BackupScheduleTest {
     }
 
     private String run(int exit, String line) throws IOException {
-        return terminal.run(new CommandDispatcher(subsystems.get(1).commands()), exit, line);
+        return terminal.run(
+                new CommandDispatcher(CommandDefinition.bind(BackupScheduleCommands.definitions(), subsystems.get(1))),
+                exit,
+                line);
     }
 
     /** Advances the clock, and waits for the backup that is then due. */

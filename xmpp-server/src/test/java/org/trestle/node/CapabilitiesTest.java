@@ -12,14 +12,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
 
@@ -64,20 +69,43 @@ final class CapabilitiesTest {
     }
 
     @Test
-    void aCommandThatIsDeclaredButNotInstalledPreventsTheStart() {
-        List<ConsoleCommand<?>> installed =
-                new ArrayList<>(Capabilities.commands().commands());
-        Capabilities.requireDeclared(installed);
-        String missing = installed.remove(installed.size() - 1).line();
+    void helpMovesTheCommandsOfACapabilityBehindTheWordsThatItNames() {
+        assertEquals(
+                List.of("a one", "a two", "b one", "b two", "c", "ab", "d"),
+                Capability.commandsOf(List.of(
+                                withCommands("d").helpAfter("removed").build(),
+                                withCommands("b one", "b two").helpAfter("a").build(),
+                                withCommands("a one", "a two", "c", "ab").build()))
+                        .stream()
+                        .map(ConsoleCommand::words)
+                        .toList());
+    }
 
-        IllegalStateException refused =
-                assertThrows(IllegalStateException.class, () -> Capabilities.requireDeclared(installed));
-        assertTrue(refused.getMessage().contains(missing), refused.getMessage());
+    private static Capability.Builder<NodeContext> withCommands(String... commands) {
+        Capability.Builder<NodeContext> builder = Capability.builder();
+        for (String words : commands) {
+            CommandDefinition<NodeContext, ?> command =
+                    CommandDefinition.change(words, "", "", (node, request) -> Confirmation.of(words));
+            builder.commands(() -> List.<CommandDefinition<NodeContext, ?>>of(command), node -> node);
+        }
+        return builder;
+    }
+
+    /** The hooks of the features run in this order, although rosters, archives and publish-subscribe are declared later. */
+    @Test
+    void theStandardFeaturesKeepTheirOrder() {
+        assertEquals(
+                "Ping Roster Carbons Blocking StanzaId Offline AccountArchive Csi Bind2 Disco PubSub ExtDisco Version Caps Time "
+                        + "LastActivity AdHoc Admin HostMeta Muc",
+                Capability.featuresOf(Capabilities.declarations(), new NodeParts()).stream()
+                        .limit(20)
+                        .map(feature -> feature.getClass().getSimpleName().replace("Feature", ""))
+                        .collect(Collectors.joining(" ")));
     }
 
     @Test
     void aTableHasOneOwner() {
-        Capability second =
+        Capability<?> second =
                 Capability.builder().table("users", TableKind.LIVE_STATE).build();
 
         IllegalArgumentException refused =

@@ -5,16 +5,16 @@ import java.nio.file.Path;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.backup.BackupCreator;
-import org.trestle.operations.backup.schedule.BackupScheduleCommands;
+import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.backup.schedule.BackupScheduler;
 import org.trestle.store.blob.DiskBlobStore;
 
-/** The {@code backup schedule} commands of a {@link FakeNode}. A directory stands in for every bucket. */
+/** The scheduled backups of a {@link FakeNode}. A directory stands in for every bucket. */
 final class FakeBackupSchedule {
     private FakeBackupSchedule() {}
 
-    static BackupScheduleCommands commands(Cluster cluster, BackupCreator creator, Path data) {
-        return new BackupScheduleCommands(
+    static BackupScheduleCapability.Parts parts(Cluster cluster, BackupCreator creator, Path data) {
+        return new BackupScheduleCapability.Parts(
                 new BackupScheduler(new BackupScheduler.Dependencies(
                         cluster,
                         "xmpp1",

@@ -19,9 +19,9 @@ import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.edge.admin.AllEdgesStatus;
 import org.trestle.feature.edge.admin.EdgeAdminOperations;
+import org.trestle.feature.edge.admin.EdgeCapability;
 import org.trestle.feature.edge.admin.EdgeCommands;
 import org.trestle.feature.edge.admin.EdgeDiagnostics;
-import org.trestle.feature.edge.admin.EdgeProxySubsystem;
 import org.trestle.feature.edge.admin.EdgeStatusSnapshot;
 import org.trestle.feature.edge.admin.EdgeStatusSnapshot.Tunnel;
 import org.trestle.feature.edge.link.LinkFailure;
@@ -60,7 +60,7 @@ final class FakeEdges implements EdgeAdminOperations {
         this.store = store;
     }
 
-    static EdgeProxySubsystem subsystem(Cluster cluster, TlsIdentityArgumentLoader identities) {
+    static EdgeCapability.Parts parts(Cluster cluster, TlsIdentityArgumentLoader identities) {
         EdgeStore store = new EdgeStore(cluster.tables());
         Certificates.KeyAndCertificate own =
                 Certificates.selfSigned(CertificateSubject.of(List.of("example.com")), NOW, new SecureRandom());
@@ -72,7 +72,7 @@ final class FakeEdges implements EdgeAdminOperations {
         RelayAddressTracker.Resolver resolver = name -> {
             throw new UnknownHostException(name);
         };
-        return new EdgeProxySubsystem(
+        return new EdgeCapability.Parts(
                 new EdgeCommands.Parts(
                         cluster,
                         store,
@@ -85,13 +85,8 @@ final class FakeEdges implements EdgeAdminOperations {
                         new SecureRandom(),
                         () -> NOW),
                 new EdgeDiagnostics(new EdgeDiagnostics.Parts(
-                        control,
-                        certificates,
-                        () -> CredentialSnapshot.EMPTY,
-                        List::of,
-                        domains,
-                        resolver,
-                        () -> NOW)));
+                        control, certificates, () -> CredentialSnapshot.EMPTY, List::of, domains, resolver, () -> NOW)),
+                List::of);
     }
 
     @Override

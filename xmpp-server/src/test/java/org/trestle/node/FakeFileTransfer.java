@@ -8,18 +8,18 @@ import java.time.Instant;
 import java.util.List;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.upload.UploadCommands;
+import org.trestle.feature.upload.UploadCapability;
 import org.trestle.feature.upload.UploadDiagnostics;
 import org.trestle.feature.upload.UploadService;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.store.blob.DiskBlobStore;
 
-/** The commands for file transfer of a {@link FakeNode}. A directory takes the place of every bucket. */
+/** The uploads of a {@link FakeNode}. A directory takes the place of every bucket. */
 final class FakeFileTransfer {
     private FakeFileTransfer() {}
 
-    static UploadCommands uploads(Cluster cluster, Path data) {
+    static UploadCapability.Parts uploads(Cluster cluster, Path data) {
         try {
             UploadService service = new UploadService(
                     cluster,
@@ -28,7 +28,7 @@ final class FakeFileTransfer {
                     () -> "https://xmpp1.example.com:8443",
                     new FrozenTimers(),
                     new SimpleMeterRegistry());
-            return new UploadCommands(service, new UploadDiagnostics("xmpp1", service));
+            return new UploadCapability.Parts(service, new UploadDiagnostics("xmpp1", service));
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

@@ -12,9 +12,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.function.Executable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -33,6 +32,7 @@ import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.admin.ssh.SshCapability;
 import org.trestle.admin.ssh.SshCommands;
 import org.trestle.admin.ssh.SshConfig;
 import org.trestle.admin.ssh.SshListenerStatus;
@@ -49,76 +49,88 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.feature.calls.admin.BridgeSetupCommands;
 import org.trestle.feature.calls.admin.CallQualityCommands;
+import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.admin.JoinPageCommands;
 import org.trestle.feature.calls.admin.LiveCallCommands;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.admin.MeetingSpaceCommands;
 import org.trestle.feature.calls.live.LiveCallStore;
+import org.trestle.feature.connector.ConnectorCapability;
 import org.trestle.feature.connector.ConnectorCommands;
 import org.trestle.feature.edge.EdgeStore;
-import org.trestle.feature.federation.admin.FederationSubsystem;
-import org.trestle.feature.groups.GroupCommands;
+import org.trestle.feature.edge.admin.EdgeCapability;
+import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.groups.GroupSyncTask;
+import org.trestle.feature.groups.GroupsCapability;
 import org.trestle.feature.groups.SharedRosterSync;
-import org.trestle.feature.imports.MigrationDependencies;
-import org.trestle.feature.ldap.LdapCommands;
+import org.trestle.feature.jitsi.admin.JitsiCapability;
+import org.trestle.feature.ldap.LdapCapability;
 import org.trestle.feature.ldap.LdapService;
-import org.trestle.feature.muc.admin.RoomAdminCommands;
-import org.trestle.feature.muc.admin.RoomModerationCommands;
+import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.store.RoomRows;
 import org.trestle.feature.oidc.OidcCapability;
-import org.trestle.feature.pubsub.admin.PubSubCommands;
+import org.trestle.feature.pubsub.admin.PubSubCapability;
 import org.trestle.feature.reachability.admin.FakeReachability;
+import org.trestle.feature.reachability.admin.ReachabilityCapability;
+import org.trestle.feature.reachability.admin.ReachabilityCommands;
 import org.trestle.feature.spam.SpamReportRows;
 import org.trestle.feature.turn.RelayRefusalCollector;
 import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.TurnAdminOperations;
+import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.turn.TurnSecrets;
-import org.trestle.feature.turn.TurnSubsystem;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
-import org.trestle.migration.MigrationCommands;
+import org.trestle.feature.upload.UploadCapability;
 import org.trestle.net.ServerTls;
+import org.trestle.operations.backup.BackupCapability;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
-import org.trestle.operations.bridges.BridgeInstanceCommands;
-import org.trestle.operations.bridges.BridgePoolCommands;
+import org.trestle.operations.backup.schedule.BackupScheduleCapability;
+import org.trestle.operations.bridges.CallBridgeCapability;
+import org.trestle.operations.certificates.CertificateCapability;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.acme.FakeAcme;
+import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.FakeCertificateUses;
-import org.trestle.operations.clock.ClockCommands;
+import org.trestle.operations.clock.ClockCapability;
 import org.trestle.operations.cluster.ClusterCaCommands;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.operations.cluster.ClusterCommands;
+import org.trestle.operations.cluster.CoreSecrets;
 import org.trestle.operations.cluster.MachineCommands;
-import org.trestle.operations.diagnostics.alarms.AlarmCommands;
+import org.trestle.operations.cluster.SecretCommands;
+import org.trestle.operations.diagnostics.DiagnosticsCapability;
+import org.trestle.operations.diagnostics.HostCapability;
+import org.trestle.operations.diagnostics.alarms.AlarmCapability;
 import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
 import org.trestle.operations.diagnostics.alarms.MemberStartCommandCache;
 import org.trestle.operations.diagnostics.alarms.notify.FakeAlarmNotifier;
-import org.trestle.operations.diagnostics.alarms.notify.NotificationCommands;
+import org.trestle.operations.diagnostics.alarms.notify.NotificationCapability;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.journal.FakeJournal;
-import org.trestle.operations.diagnostics.journal.JournalCommands;
-import org.trestle.operations.diagnostics.monitoring.ActivityCommands;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.operations.diagnostics.monitoring.FakeActivityMonitor;
+import org.trestle.operations.diagnostics.monitoring.MonitoringCapability;
 import org.trestle.operations.diagnostics.probe.BridgeProbe;
 import org.trestle.operations.diagnostics.probe.FakeProbe;
 import org.trestle.operations.diagnostics.probe.PortProbe;
-import org.trestle.operations.diagnostics.probe.ProbeCommands;
+import org.trestle.operations.diagnostics.probe.ProbeCapability;
 import org.trestle.operations.diagnostics.support.KnownSecrets;
 import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
+import org.trestle.operations.dns.DnsCapability;
 import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.FakeZones;
+import org.trestle.operations.drain.DrainCapability;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.operations.drain.NodeDrain;
 import org.trestle.operations.drain.RestartMonitor;
@@ -128,18 +140,20 @@ import org.trestle.operations.drain.SiteDrainCommands;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.FakeNodeRpc;
 import org.trestle.operations.sessions.LoginJournal;
-import org.trestle.operations.sessions.SessionCommands;
 import org.trestle.operations.sessions.SessionQuery;
 import org.trestle.operations.sessions.UnresponsiveNodeSessionLister;
-import org.trestle.operations.store.PostgresCommands;
+import org.trestle.operations.sites.SiteCapability;
+import org.trestle.operations.store.StoreCapability;
 import org.trestle.operations.store.StoreCommands;
 import org.trestle.operations.syslog.FakeLog;
-import org.trestle.operations.syslog.SyslogCommands;
-import org.trestle.operations.xmpp.DomainCommands;
-import org.trestle.operations.xmpp.OperatorCommands;
-import org.trestle.operations.xmpp.UserCommands;
+import org.trestle.operations.syslog.Syslog;
+import org.trestle.operations.syslog.SyslogCapability;
+import org.trestle.operations.users.AccountsCapability;
+import org.trestle.operations.web.InterfaceCapability;
+import org.trestle.operations.xmpp.DomainCapability;
+import org.trestle.operations.xmpp.OperatorCapability;
 import org.trestle.operations.xmpp.XmppAdminOperations;
-import org.trestle.operations.xmpp.XmppSubsystem;
+import org.trestle.operations.xmpp.XmppCapability;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.config.ConfigurationException;
@@ -147,7 +161,6 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.DiagnosticFinding;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.pki.CertificateValidator;
@@ -226,7 +239,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     private final NodeSettingsAndKeyFiles nodeFiles;
     private final BackupCreator snapshots;
     private final SupportCommands.Dependencies support;
-    private final SyslogCommands syslog;
+    private final Syslog syslog = FakeLog.create();
     private final LocalNodeSettingsManager changes;
     private LocalNodeSettings state = LocalNodeSettings.NEW;
     final FakeTurn turn = new FakeTurn(new ReplicatedTurnCredentialStore(tables, random), this);
@@ -263,7 +276,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), clusterOf(second));
         new RelayRefusalCollector(new RelayEventLogger(System::currentTimeMillis), clusterOf(second));
         support = support(data);
-        syslog = FakeLog.of(changes);
     }
 
     /** Replaces the address that the node has detected, so that links do not depend on the host. */
@@ -437,36 +449,15 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 new FrozenTimers(),
                 new SimpleMeterRegistry(),
                 random,
+                Capabilities.declarations(),
                 hooks);
         hooks.setUserNames(new UserNameArguments(settings()::domain, accounts::exists));
         hooks.parts().provide(TurnAdminOperations.class, turn);
-        hooks.parts().provide(ClusterCertificates.class, new FakeClusterCertificates(cluster()));
-        Deque<Subsystem> fakes = new ArrayDeque<>(fakes());
-        for (Capabilities.Entry entry : Capabilities.LIST) {
-            List<String> declared = entry.declaration().commands().stream()
-                    .map(CommandDefinition::words)
-                    .toList();
-            boolean faked = declared.isEmpty();
-            while (!fakes.isEmpty()
-                    && fakes.peek().commands().stream().allMatch(each -> declared.contains(each.words()))) {
-                hooks.add(fakes.remove());
-                faked = true;
-            }
-            if (declared.contains(SupportCommands.definitions().get(0).words())) {
-                SupportCommands answering = new SupportCommands(new CommandDispatcher(hooks.commands()), support);
-                answering.start();
-                hooks.add(answering);
-            } else if (entry.declaration() == OidcCapability.DECLARATION) {
-                OidcCapability.install(
-                        node,
-                        new OidcCapability.Dependencies(
-                                (ReplicatedAccountStore) accounts,
-                                operators,
-                                new ClusterKey(tables, new SecureRandom()),
-                                LoginListener.NONE));
-            } else if (!faked) {
-                assertDoesNotThrow(() -> entry.installer().install(node, null), "add a fake for " + declared);
-            }
+        Map<Capability<?>, Executable> fakes = fakes(node);
+        for (Capabilities.Entry<?> entry : Capabilities.LIST) {
+            assertDoesNotThrow(
+                    fakes.getOrDefault(entry.declaration(), () -> entry.install(node, null)),
+                    "add fake parts for entry " + Capabilities.LIST.indexOf(entry) + " of the list");
         }
         return new CommandDispatcher(hooks.commands());
     }
@@ -475,121 +466,184 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         random.useSeed(1);
     }
 
-    /** Returns the subsystems that have fake dependencies, in the order of {@link Capabilities}. */
-    private List<Subsystem> fakes() {
+    /** Collects how the capabilities are installed that need more than the context. */
+    private record Fakes(NodeContext node, Map<Capability<?>, Executable> installers) {
+        <P> void parts(Capability<P> capability, P parts) {
+            installers.put(capability, () -> capability.install(node, parts));
+        }
+
+        /** Adds only these commands of a capability, whose background tasks or other parts would disturb the tests. */
+        <T> void commands(Capability<?> capability, List<CommandDefinition<T, ?>> definitions, T executor) {
+            Executable earlier = installers.getOrDefault(capability, () -> {});
+            installers.put(capability, () -> {
+                earlier.execute();
+                node.hooks().addCommands(definitions, executor, null);
+            });
+        }
+    }
+
+    private Map<Capability<?>, Executable> fakes(NodeContext node) {
+        Cluster cluster = cluster();
         PkiFileResolver pkiFiles = new PkiFileResolver(files, this::state);
         TlsIdentityArgumentLoader identities =
                 new TlsIdentityArgumentLoader(pkiFiles, new CertificateValidator(ServerTls.Provider.AUTO, host));
-        StoreCommands store = FakeStore.commands(cluster(), clusterOf(second));
-        MeetingSpaceAndCallStores spaces = spaces();
-        NodeHooks fakes = new NodeHooks((name, resource) -> {});
-        fakes.add(new XmppSubsystem(cluster(), this, callBridges, settings(), identities, this));
-        fakes.add(new AlarmCommands(new AlarmCollector(alarms, cluster()), Capabilities.alarmsCheckedByDoctor()));
-        fakes.add(new NotificationCommands(FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers())));
-        fakes.add(new SessionCommands(sessionQuery));
-        fakes.add(new ActivityCommands(watch, accounts));
-        fakes.add(new JournalCommands(FakeJournal.of(data, cluster(), new FrozenTimers()), Duration.ofSeconds(2)));
-        fakes.add(new DomainCommands(cluster(), callBridges, settings(), identities, this));
-        fakes.add(new BridgeInstanceCommands(
-                cluster(),
-                callBridges,
-                new FrozenTimers(),
-                FakeJournal.of(data, cluster(), new FrozenTimers())::bridgeFailovers));
-        fakes.add(new BridgePoolCommands(cluster(), callBridges, new FrozenTimers(), random));
-        RestartMonitor restarts = new RestartMonitor(cluster(), new FrozenTimers());
-        fakes.add(new ClusterCommands(cluster(), this, pkiFiles, this, restarts, null));
-        fakes.addCommands(MachineCommands.definitions(), new MachineCommands(cluster(), machines, address -> {}));
-        fakes.addCommands(
+        StoreCommands store = FakeStore.commands(cluster, clusterOf(second));
+        ClusterKey clusterKey = new ClusterKey(tables, new SecureRandom());
+
+        Fakes fakes = new Fakes(node, new HashMap<>());
+        fakes.parts(CoreSecrets.DECLARATION, new FakeClusterCertificates(cluster));
+        fakes.parts(PubSubCapability.DECLARATION, new FakePubSub());
+        fakes.parts(rooms(node), new RoomsCapability.Parts(store::storedDataOf, () -> new FakeRoomActions(tables)));
+        fakes.parts(CallBridgeCapability.DECLARATION, FakeJournal.of(data, cluster, new FrozenTimers()));
+        fakes.parts(XmppCapability.DECLARATION, new XmppCapability.Parts(this, this, identities));
+        fakes.parts(AlarmCapability.DECLARATION, new AlarmCollector(alarms, cluster));
+        fakes.parts(
+                NotificationCapability.DECLARATION,
+                new NotificationCapability.Parts(FakeAlarmNotifier.of(cluster, alarms, new FrozenTimers()), List.of()));
+        fakes.parts(
+                MonitoringCapability.DECLARATION,
+                new MonitoringCapability.Parts(
+                        sessionQuery, watch, FakeJournal.of(data, cluster, new FrozenTimers()), Duration.ofSeconds(2)));
+        fakes.parts(DomainCapability.DECLARATION, new DomainCapability.Parts(this, identities));
+        fakes.parts(
+                ClockCapability.DECLARATION,
+                new ClockCapability.Parts(
+                        new FakeClusterTime(cluster), FakeStore.store(cluster).dateRepair()));
+        fakes.parts(AccountsCapability.DECLARATION, store::storedDataOf);
+        fakes.parts(OperatorCapability.DECLARATION, operators);
+        fakes.parts(
+                GroupsCapability.DECLARATION,
+                new GroupSyncTask(
+                        cluster,
+                        new SharedRosterSync(cluster),
+                        new FrozenTimers(),
+                        Runnable::run,
+                        new SimpleMeterRegistry()));
+        fakes.parts(LdapCapability.DECLARATION, ldap());
+        fakes.parts(
+                OidcCapability.DECLARATION,
+                new OidcCapability.Parts(
+                        node, (ReplicatedAccountStore) accounts, operators, clusterKey, LoginListener.NONE));
+        fakes.parts(JitsiCapability.DECLARATION, turn);
+        fakes.parts(
+                SshCapability.DECLARATION,
+                new SshCommands.Dependencies(
+                        cluster,
+                        operators,
+                        new SshAccessStore(tables),
+                        new SshListenerStatus(new SshConfig(2222), data)));
+        fakes.parts(
+                TurnCapability.DECLARATION,
+                new TurnCapability.Parts(
+                        turn, identities, () -> !new EdgeStore(tables).edges().isEmpty()));
+        fakes.parts(DnsCapability.DECLARATION, dns);
+        fakes.parts(ProbeCapability.DECLARATION, new ProbeCapability.Parts(probe, ports));
+        fakes.parts(FederationCapability.DECLARATION, new FederationCapability.Parts(cluster, FakeFederation::new));
+        fakes.parts(
+                BackupCapability.DECLARATION,
+                new BackupCommands.Dependencies(
+                        cluster,
+                        this,
+                        snapshots,
+                        nodeFiles,
+                        this,
+                        turn,
+                        changes,
+                        accounts,
+                        new DeletedAccountTombstones(tables)));
+        fakes.parts(BackupScheduleCapability.DECLARATION, FakeBackupSchedule.parts(cluster, snapshots, data));
+        fakes.parts(StoreCapability.DECLARATION, new StoreCapability.Parts(store, new FakePostgresControl()));
+        fakes.parts(SiteCapability.DECLARATION, sites.parts(cluster));
+        fakes.parts(EdgeCapability.DECLARATION, FakeEdges.parts(cluster, identities));
+        fakes.parts(UploadCapability.DECLARATION, FakeFileTransfer.uploads(cluster, data));
+        fakes.parts(SyslogCapability.DECLARATION, syslog);
+        fakes.parts(
+                HostCapability.DECLARATION, new HostCapability.Parts(List.of(new FakeHostChecks(() -> hostFindings))));
+        fakes.parts(InterfaceCapability.DECLARATION, new InterfaceCapability.Parts(List.of()));
+
+        RestartMonitor restarts = new RestartMonitor(cluster, new FrozenTimers());
+        fakes.commands(
+                ClusterCapability.DECLARATION,
+                ClusterCommands.definitions(),
+                new ClusterCommands(cluster, this, pkiFiles, this, restarts, null));
+        fakes.commands(
+                ClusterCapability.DECLARATION,
+                MachineCommands.definitions(),
+                new MachineCommands(cluster, machines, address -> {}));
+        fakes.commands(
+                ClusterCapability.DECLARATION,
                 ClusterCaCommands.definitions(),
-                new ClusterCaCommands(
-                        cluster(),
-                        new FakeClusterCertificates(cluster()),
-                        new ClusterKey(tables, new SecureRandom()),
-                        Capabilities.declarations()));
-        fakes.addCommands(
-                ClockCommands.definitions(),
-                new ClockCommands(
-                        cluster(),
-                        new FakeClusterTime(cluster()),
-                        FakeStore.store(cluster()).dateRepair()));
-        fakes.addCommands(
-                UserCommands.definitions(), new UserCommands(cluster(), accounts, settings(), store::storedDataOf));
-        GroupSyncTask groupSync = new GroupSyncTask(
-                cluster(),
-                new SharedRosterSync(cluster()),
-                new FrozenTimers(),
-                Runnable::run,
-                new SimpleMeterRegistry());
-        fakes.addCommands(GroupCommands.definitions(), new GroupCommands(cluster(), settings(), groupSync));
-        fakes.addCommands(
-                OperatorCommands.definitions(), new OperatorCommands(cluster(), operators, accounts, settings()));
-        fakes.addCommands(RoomAdminCommands.definitions(), new RoomAdminCommands(cluster(), store::storedDataOf));
-        fakes.addCommands(
-                RoomModerationCommands.definitions(),
-                new RoomModerationCommands(cluster(), accounts, () -> new FakeRoomActions(tables)));
-        fakes.add(new LdapCommands(cluster(), ldap(), settings()::domainNames));
-        fakes.add(new MeetingSpaceCommands(spaces));
-        fakes.add(new JoinPageCommands(spaces));
-        fakes.add(new LiveCallCommands(spaces));
-        fakes.add(new CallQualityCommands(spaces));
+                new ClusterCaCommands(cluster, new FakeClusterCertificates(cluster), clusterKey, node.capabilities()));
+        fakes.commands(
+                ClusterCapability.DECLARATION,
+                SecretCommands.definitions(),
+                new SecretCommands(node, node.capabilities()));
+        fakes.commands(
+                CertificateCapability.DECLARATION, PkiCommands.definitions(), new PkiCommands(settings(), pkiFiles));
+        fakes.commands(
+                CertificateCapability.DECLARATION,
+                CertificateUsageCommands.definitions(),
+                FakeCertificateUses.of(cluster, clusterOf(second)));
+        fakes.commands(CertificateCapability.DECLARATION, AcmeCommands.definitions(), new AcmeCommands(new FakeAcme()));
+        fakes.commands(ReachabilityCapability.DECLARATION, ReachabilityCommands.definitions(), outside.subsystem());
+        addCallCommands(fakes);
+        addDrainCommands(fakes, restarts);
+        fakes.installers().put(DiagnosticsCapability.DECLARATION, () -> {
+            DiagnosticsCapability.DECLARATION.install(node, support);
+            node.hooks().executor(SupportCommands.class).start();
+        });
+        return fakes.installers();
+    }
+
+    /** Finds the declaration of the rooms, which is no constant. */
+    @SuppressWarnings("unchecked")
+    private static Capability<RoomsCapability.Parts> rooms(NodeContext node) {
+        return (Capability<RoomsCapability.Parts>) node.capabilities().stream()
+                .filter(capability -> capability.accessTables().contains("rooms"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void addCallCommands(Fakes fakes) {
+        MeetingSpaceAndCallStores spaces = spaces();
         NodeListQuery nodeList = new NodeListQuery(cluster())
                 .serve(
                         new NodeAddress("0.0.0.0", 5223),
                         () -> CompletableFuture.completedFuture(List.of("3b".repeat(32))),
                         () -> "5a".repeat(32));
-        fakes.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(spaces, callBridges, data, nodeList)));
-        fakes.addCommands(
-                ConnectorCommands.definitions(), new ConnectorCommands(cluster(), callBridges, data, nodeList));
-        fakes.add(new SshCommands(new SshCommands.Dependencies(
-                cluster(), operators, new SshAccessStore(tables), new SshListenerStatus(new SshConfig(2222), data))));
-        fakes.add(new PkiCommands(settings(), pkiFiles));
-        fakes.add(FakeCertificateUses.of(cluster(), clusterOf(second)));
-        fakes.add(new AcmeCommands(new FakeAcme()));
-        fakes.add(new TurnSubsystem(
-                cluster(),
-                identities,
-                turn,
-                new RelayRefusalCollector(turn.journal(), cluster()),
-                () -> !new EdgeStore(tables).edges().isEmpty()));
-        fakes.add(new DnsCommands(dns));
-        fakes.add(new ProbeCommands(callBridges, probe, ports));
-        fakes.add(new FederationSubsystem(cluster(), settings(), FakeFederation::new));
-        fakes.add(new BackupCommands(new BackupCommands.Dependencies(
-                cluster(),
-                this,
-                snapshots,
-                nodeFiles,
-                this,
-                turn,
-                changes,
-                accounts,
-                new DeletedAccountTombstones(tables))));
-        fakes.add(FakeBackupSchedule.commands(cluster(), snapshots, data));
-        fakes.add(store);
-        fakes.add(new PostgresCommands(cluster(), new FakePostgresControl()));
-        fakes.add(new MigrationCommands(new MigrationDependencies(
-                cluster(), accounts, settings(), FakeStore.empty(), new FrozenTimers(), random)));
-        fakes.add(new PubSubCommands(cluster(), new FakePubSub()));
+        Capability<?> calls = CallsCapability.DECLARATION;
+        fakes.commands(calls, MeetingSpaceCommands.definitions(), new MeetingSpaceCommands(spaces));
+        fakes.commands(calls, JoinPageCommands.definitions(), new JoinPageCommands(spaces));
+        fakes.commands(calls, LiveCallCommands.definitions(), new LiveCallCommands(spaces));
+        fakes.commands(calls, CallQualityCommands.definitions(), new CallQualityCommands(spaces));
+        fakes.commands(
+                calls,
+                BridgeSetupCommands.definitions(),
+                new BridgeSetupCommands(new BridgeSetupCommands.Parts(spaces, callBridges, data, nodeList)));
+        fakes.commands(
+                ConnectorCapability.DECLARATION,
+                ConnectorCommands.definitions(),
+                new ConnectorCommands(cluster(), callBridges, data, nodeList));
+    }
+
+    private void addDrainCommands(Fakes fakes, RestartMonitor restarts) {
         NodeDrain drain =
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, 0, new FrozenTimers()));
-        fakes.add(new DrainCommands(drain));
-        fakes.add(
-                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, request -> {}, () -> true, List::of));
-        fakes.add(new SiteDrainCommands(new SiteDrain(new SiteDrain.Dependencies(
+        SiteDrain siteDrain = new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,
-                fakes,
+                fakes.node().hooks(),
                 new FakeEdges(new EdgeStore(tables)),
                 new LiveCallStore(cluster(), new FrozenTimers()::now, random),
                 new FrozenTimers(),
-                new SimpleMeterRegistry()))));
-        fakes.add(sites.commands(cluster()));
-        fakes.add(FakeEdges.subsystem(cluster(), identities));
-        fakes.add(FakeFileTransfer.uploads(cluster(), data));
-        fakes.add(syslog);
-        fakes.add(new FakeHostChecks(() -> hostFindings));
-        fakes.add(outside.subsystem());
-        return fakes.subsystems();
+                new SimpleMeterRegistry()));
+        Capability<?> drains = DrainCapability.DECLARATION;
+        fakes.commands(drains, DrainCommands.definitions(), new DrainCommands(drain));
+        fakes.commands(
+                drains,
+                RestartSlotCommands.definitions(),
+                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, request -> {}, () -> true, List::of));
+        fakes.commands(drains, SiteDrainCommands.definitions(), new SiteDrainCommands(siteDrain));
     }
 
     private SupportCommands.Dependencies support(Path data) {

@@ -28,7 +28,7 @@ import org.trestle.cluster.membership.MembershipPolicy;
 import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.operations.sites.SiteAlarms;
 import org.trestle.operations.sites.SiteAnalyzer;
-import org.trestle.operations.sites.SiteCommands;
+import org.trestle.operations.sites.SiteCapability;
 import org.trestle.operations.sites.TimeoutCheck;
 
 /** The sites of a {@link FakeNode}. A takeover and a rejoin only change the status that the node reports. */
@@ -47,8 +47,8 @@ final class FakeSites implements SiteRecovery {
                 cluster, () -> node.status.servers().stream().map(Peer::id).toList(), () -> services, () -> files);
     }
 
-    SiteCommands commands(Cluster cluster) {
-        return new SiteCommands(
+    SiteCapability.Parts parts(Cluster cluster) {
+        return new SiteCapability.Parts(
                 analyzer(cluster),
                 this,
                 new TimeoutCheck(LogTuning.LAN.election(), LogTuning.LAN.request(), ClusterSettings.LEASE),

@@ -24,8 +24,12 @@ import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.connect.RemoteServerDialer;
 import org.trestle.feature.federation.stream.FederationTls;
+import org.trestle.feature.groups.GroupSections;
 import org.trestle.feature.groups.GroupsCapability;
+import org.trestle.feature.mam.ArchiveCapability;
 import org.trestle.feature.muc.admin.RoomsCapability;
+import org.trestle.feature.pubsub.admin.PubSubCapability;
+import org.trestle.feature.roster.RosterCapability;
 import org.trestle.feature.standard.XmppFeatureCatalog;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
@@ -96,7 +100,10 @@ public final class SimulatedServer {
                         Capability.featuresOf(
                                 List.of(
                                         XmppFeatureCatalog.STANDARD,
-                                        RoomsCapability.DECLARATION,
+                                        RosterCapability.DECLARATION,
+                                        PubSubCapability.DECLARATION,
+                                        ArchiveCapability.DECLARATION,
+                                        RoomsCapability.declaration(GroupSections::ownAffiliations),
                                         GroupsCapability.DECLARATION,
                                         Capability.builder()
                                                 .feature(ProgramReportFeature::new)

@@ -20,15 +20,13 @@ import org.trestle.migration.source.InputFiles;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandFileResult;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.UnusableFileException;
 
 /** The commands {@code xmpp import} and {@code xmpp export}. A node runs one of them at a time, which bounds their memory and threads. */
-public final class MigrationCommands implements Subsystem {
+public final class MigrationCommands {
     private static final int IMPORT_HEAP_PERCENT = 30;
     private static final String REPEAT =
             "Repeat the import afterwards: it keeps what is already imported, and creates no duplicates.";
@@ -45,16 +43,6 @@ public final class MigrationCommands implements Subsystem {
     public MigrationCommands(MigrationDependencies services, long importMemoryBytes) {
         this.importMemoryBytes = importMemoryBytes;
         this.services = services;
-    }
-
-    @Override
-    public String name() {
-        return "migration";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<MigrationCommands, ?>> definitions() {

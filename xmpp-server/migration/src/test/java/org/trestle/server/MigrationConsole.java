@@ -20,6 +20,7 @@ import org.trestle.feature.groups.DirectoryGroups;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.imports.MigrationDependencies;
 import org.trestle.migration.MigrationCommands;
+import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.CommandLineInvocation;
@@ -40,11 +41,12 @@ final class MigrationConsole implements AutoCloseable {
     MigrationConsole(long importMemoryBytes) throws Exception {
         ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables);
         await(settings.domain(TestCluster.DOMAIN));
-        commands = new CommandDispatcher(new MigrationCommands(
+        commands = new CommandDispatcher(CommandDefinition.bind(
+                MigrationCommands.definitions(),
+                new MigrationCommands(
                         new MigrationDependencies(
                                 node, node.accounts, settings, node.store, cluster.timers, new SecureRandom()),
-                        importMemoryBytes)
-                .commands());
+                        importMemoryBytes)));
     }
 
     static <T> T await(CompletionStage<T> stage) throws Exception {

@@ -7,9 +7,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.base.budget.Limit;
 import org.trestle.cluster.api.TableCatalog;
@@ -18,14 +21,18 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.Subsystem;
 import org.trestle.xmpp.feature.Feature;
 
 /**
- * What one part of the product, such as uploads or LDAP, adds to a node, as far as that is known without a running node.
- * Help, manual pages, the reference pages, the check of the options and the table catalog are derived from these
- * declarations. The running parts are added through {@link NodeHooks}. Immutable.
+ * Everything that one subject, such as uploads or LDAP, adds to a node. Help, the reference pages, the check of the options
+ * and the table catalog are derived from these declarations without a running node. A node that starts also
+ * {@linkplain #install installs} them. Immutable.
+ *
+ * @param <P> the running parts that the capability needs besides the {@link NodeContext}
  */
-public final class Capability {
+public final class Capability<P> {
     /** Reads and validates options. The result is discarded. */
     @FunctionalInterface
     public interface OptionCheck {
@@ -39,7 +46,9 @@ public final class Capability {
      */
     public record AlarmType(String type, String meaning, boolean checkedByDoctor) {}
 
-    private final List<BiFunction<List<Feature>, NodeParts, Feature>> features;
+    private final List<BiConsumer<List<Feature>, NodeParts>> features;
+    private final List<BiConsumer<NodeContext, P>> installSteps;
+    private final @Nullable String helpAfter;
     private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands;
     private final List<OptionCheck> optionChecks;
     private final List<String> optionSections;
@@ -54,7 +63,9 @@ public final class Capability {
     private final Supplier<List<Limit>> limits;
     private final Function<Tables, List<ReservedDomain>> reservedDomains;
 
-    private Capability(Builder builder) {
+    private Capability(Builder<P> builder) {
+        installSteps = List.copyOf(builder.installSteps);
+        helpAfter = builder.helpAfter;
         accessSources = List.copyOf(builder.accessSources);
         accessTables = Set.copyOf(builder.accessTables);
         secrets = List.copyOf(builder.secrets);
@@ -70,23 +81,29 @@ public final class Capability {
         reservedDomains = builder.reservedDomains;
     }
 
-    public static Builder builder() {
-        return new Builder();
+    /** Begins a capability that needs nothing but the context. */
+    public static Builder<NodeContext> builder() {
+        return new Builder<>();
+    }
+
+    /** Begins a capability that also needs running parts of this type, which its entry in the node's list supplies. */
+    public static <P> Builder<P> builder(Class<P> parts) {
+        return new Builder<>();
     }
 
     /** Returns the catalog of the core's tables and of the tables of these capabilities. */
-    public static TableCatalog catalogOf(List<Capability> capabilities) {
+    public static TableCatalog catalogOf(List<Capability<?>> capabilities) {
         TableCatalog catalog = TableCatalog.CORE;
-        for (Capability capability : capabilities) {
+        for (Capability<?> capability : capabilities) {
             catalog = catalog.with(capability.tables);
         }
         return catalog;
     }
 
     /** Creates the features of these capabilities for a new XMPP server, in the order in which they are installed. */
-    public static List<Feature> featuresOf(List<Capability> capabilities, NodeParts parts) {
+    public static List<Feature> featuresOf(List<Capability<?>> capabilities, NodeParts parts) {
         List<Feature> all = new ArrayList<>();
-        capabilities.forEach(capability -> capability.features.forEach(factory -> all.add(factory.apply(all, parts))));
+        capabilities.forEach(capability -> capability.features.forEach(step -> step.accept(all, parts)));
         return all;
     }
 
@@ -100,28 +117,42 @@ public final class Capability {
     }
 
     /** Returns the domains that these capabilities currently use for their own purposes. */
-    public static List<ReservedDomain> reservedDomains(List<Capability> capabilities, Tables tables) {
+    public static List<ReservedDomain> reservedDomains(List<Capability<?>> capabilities, Tables tables) {
         return capabilities.stream()
                 .flatMap(capability -> capability.reservedDomains.apply(tables).stream())
                 .toList();
     }
 
     /** Returns the sections of the settings file, in the order in which they are applied. */
-    public static List<SettingsSection<?>> settingsOf(List<Capability> capabilities) {
+    public static List<SettingsSection<?>> settingsOf(List<Capability<?>> capabilities) {
         return capabilities.stream()
                 .flatMap(capability -> capability.settings.get().stream())
                 .sorted(Comparator.comparing(SettingsSection::stage))
                 .toList();
     }
 
-    public List<Limit> limits() {
-        return limits.get();
+    /** Returns the commands of these capabilities in the order of help. They can be described, but not executed. */
+    public static List<ConsoleCommand<?>> commandsOf(List<Capability<?>> capabilities) {
+        return CommandGroup.inHelpOrder(
+                capabilities.stream().map(Capability::unboundCommands).toList());
     }
 
-    public List<CommandDefinition<?, ?>> commands() {
-        return commands.stream()
-                .<CommandDefinition<?, ?>>flatMap(group -> group.get().stream())
-                .toList();
+    private CommandGroup unboundCommands() {
+        return new CommandGroup(
+                commands.stream()
+                        .<CommandDefinition<?, ?>>flatMap(group -> group.get().stream())
+                        .<ConsoleCommand<?>>map(CommandDefinition::unbound)
+                        .toList(),
+                helpAfter);
+    }
+
+    /** Adds the commands and the other running parts to the node's hooks, in the order of their declaration. */
+    public void install(NodeContext node, P parts) {
+        installSteps.forEach(step -> step.accept(node, parts));
+    }
+
+    public List<Limit> limits() {
+        return limits.get();
     }
 
     public void checkOptions(Options options) throws ConfigurationException {
@@ -157,9 +188,10 @@ public final class Capability {
         return secrets;
     }
 
-    /** Collects the declarations of a capability. Features, commands and alarms keep their order. */
-    public static final class Builder {
-        private final List<BiFunction<List<Feature>, NodeParts, Feature>> features = new ArrayList<>();
+    /** Collects the declarations of a capability. Features, commands, installers and alarms keep their order. */
+    public static final class Builder<P> {
+        private final List<BiConsumer<List<Feature>, NodeParts>> features = new ArrayList<>();
+        private final List<BiConsumer<NodeContext, P>> installSteps = new ArrayList<>();
         private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands = new ArrayList<>();
         private final List<OptionCheck> optionChecks = new ArrayList<>();
         private final List<String> optionSections = new ArrayList<>();
@@ -169,6 +201,7 @@ public final class Capability {
         private final List<AccessSource> accessSources = new ArrayList<>();
         private final Set<String> accessTables = new HashSet<>();
         private final List<StoredSecret> secrets = new ArrayList<>();
+        private @Nullable String helpAfter;
         private Supplier<List<Limit>> limits = List::of;
         private Supplier<List<SettingsSection<?>>> settings = List::of;
         private Function<Tables, List<ReservedDomain>> reservedDomains = tables -> List.of();
@@ -176,28 +209,65 @@ public final class Capability {
         private Builder() {}
 
         /** Adds an XMPP feature. A new instance is created whenever the XMPP server starts. */
-        public Builder feature(Supplier<Feature> factory) {
+        public Builder<P> feature(Supplier<Feature> factory) {
             return feature((earlier, parts) -> factory.get());
         }
 
         /** Adds an XMPP feature that needs several {@linkplain Capability#find earlier ones}, or running parts of the node. */
-        public Builder feature(BiFunction<List<Feature>, NodeParts, Feature> factory) {
-            features.add(factory);
+        public Builder<P> feature(BiFunction<List<Feature>, NodeParts, Feature> factory) {
+            features.add((earlier, parts) -> earlier.add(factory.apply(earlier, parts)));
             return this;
         }
 
         /** Adds an XMPP feature that extends an earlier one, such as the rooms. */
-        public <F extends Feature> Builder featureAfter(Class<F> extended, Function<F, Feature> factory) {
+        public <F extends Feature> Builder<P> featureAfter(Class<F> extended, Function<F, Feature> factory) {
             return feature((earlier, parts) -> factory.apply(find(earlier, extended)));
         }
 
-        /**
-         * Adds commands, whose handlers the capability must install in the same order. The definitions are loaded on demand,
-         * because loading all of them would delay the start of a node.
-         */
-        public Builder commands(Supplier<? extends List<? extends CommandDefinition<?, ?>>> definitions) {
-            commands.add(definitions);
+        /** Inserts an XMPP feature among the earlier ones, so that its hooks run before those of {@code successor}. */
+        public Builder<P> featureBefore(Class<? extends Feature> successor, Supplier<Feature> factory) {
+            features.add((earlier, parts) -> earlier.add(earlier.indexOf(find(earlier, successor)), factory.get()));
             return this;
+        }
+
+        /**
+         * Adds a group of commands. The definitions are loaded on demand, because loading all of them would delay the start of
+         * a node.
+         *
+         * @param executor creates the object that executes them; if it is a {@link Subsystem}, the node also starts, checks and
+         *     stops it
+         */
+        public <T> Builder<P> commands(
+                Supplier<List<CommandDefinition<T, ?>>> definitions, BiFunction<NodeContext, P, T> executor) {
+            commands.add(definitions);
+            return install((node, parts) ->
+                    node.hooks().addCommands(definitions.get(), executor.apply(node, parts), helpAfter));
+        }
+
+        /** Adds a group of commands that need nothing but the context. */
+        public <T> Builder<P> commands(
+                Supplier<List<CommandDefinition<T, ?>>> definitions, Function<NodeContext, T> executor) {
+            return commands(definitions, (node, parts) -> executor.apply(node));
+        }
+
+        /**
+         * Moves this capability's commands in help, behind the last command that begins with these words. Without such a
+         * command, they come last.
+         */
+        public Builder<P> helpAfter(String words) {
+            helpAfter = words;
+            return this;
+        }
+
+        /** Adds running parts other than commands to the {@link NodeHooks}, such as routes and the sources of alarms. */
+        public Builder<P> install(BiConsumer<NodeContext, P> installer) {
+            installSteps.add(installer);
+            return this;
+        }
+
+        /** Adds such parts that need nothing but the context. */
+        public Builder<P> install(Consumer<NodeContext> installer) {
+            return install((node, parts) -> installer.accept(node));
         }
 
         /**
@@ -206,19 +276,19 @@ public final class Capability {
          * @param section the section with its defaults and descriptions, from which {@code reference.conf} is generated
          * @param check runs when the configuration is loaded, so that an invalid value prevents the start
          */
-        public Builder options(String section, OptionCheck check) {
+        public Builder<P> options(String section, OptionCheck check) {
             optionSections.add(section);
             return options(check);
         }
 
         /** Adds the check of options that a shared section of {@code reference.conf} describes. */
-        public Builder options(OptionCheck check) {
+        public Builder<P> options(OptionCheck check) {
             optionChecks.add(check);
             return this;
         }
 
         /** Declares a replicated table. Its kind determines what backup, restore and rollback do with it. */
-        public Builder table(String name, TableKind kind) {
+        public Builder<P> table(String name, TableKind kind) {
             tables.put(name, kind);
             return this;
         }
@@ -227,7 +297,7 @@ public final class Capability {
          * Declares the source of the access that users have through the rows of these tables. {@code UserGrantsTest} fails
          * for a table that has no source and is not listed there as granting nothing.
          */
-        public Builder access(AccessSource source, String... grantingTables) {
+        public Builder<P> access(AccessSource source, String... grantingTables) {
             accessSources.add(source);
             accessTables.addAll(List.of(grantingTables));
             return this;
@@ -237,13 +307,13 @@ public final class Capability {
          * Declares a secret, so that {@code xmpp cluster secrets replace} replaces or lists it. {@code StoredSecretsTest} fails
          * for a table that has no declared secret and is not listed there as having none.
          */
-        public Builder secret(StoredSecret secret) {
+        public Builder<P> secret(StoredSecret secret) {
             secrets.add(secret);
             return this;
         }
 
         /** Declares all budgets and rates, for the reference pages and the alarms. Like commands, they are loaded on demand. */
-        public Builder limits(Supplier<List<Limit>> declared) {
+        public Builder<P> limits(Supplier<List<Limit>> declared) {
             limits = declared;
             return this;
         }
@@ -252,37 +322,37 @@ public final class Capability {
          * Declares all sections of the settings file, which are loaded on demand. {@code SettingsCoverageTest} fails for a
          * command, option or configuration table that no section covers and that is not excluded there.
          */
-        public Builder settings(Supplier<List<SettingsSection<?>>> sections) {
+        public Builder<P> settings(Supplier<List<SettingsSection<?>>> sections) {
             settings = sections;
             return this;
         }
 
         /** Declares how to read the domains that other capabilities must leave alone. */
-        public Builder reservedDomains(Function<Tables, List<ReservedDomain>> reader) {
+        public Builder<P> reservedDomains(Function<Tables, List<ReservedDomain>> reader) {
             reservedDomains = reader;
             return this;
         }
 
         /** Describes a meter, by its Micrometer name. */
-        public Builder metric(String name, String help) {
+        public Builder<P> metric(String name, String help) {
             metrics.put(name, help);
             return this;
         }
 
         /** Declares a type of alarm. A released type never changes. */
-        public Builder alarm(String type, String meaning) {
+        public Builder<P> alarm(String type, String meaning) {
             alarms.add(new AlarmType(type, meaning, false));
             return this;
         }
 
         /** Declares a type of alarm for whose condition {@code xmpp doctor} has its own check. */
-        public Builder alarmCheckedByDoctor(String type, String meaning) {
+        public Builder<P> alarmCheckedByDoctor(String type, String meaning) {
             alarms.add(new AlarmType(type, meaning, true));
             return this;
         }
 
-        public Capability build() {
-            return new Capability(this);
+        public Capability<P> build() {
+            return new Capability<>(this);
         }
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.admin.capability;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.security.SecureRandom;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.Accounts;
@@ -15,10 +16,11 @@ import org.trestle.store.Store;
 
 /**
  * The services that every capability may use when it is installed. A capability that needs more, such as the TURN relay,
- * takes that as a further parameter of its {@code install} method.
+ * names that as the type of its {@linkplain Capability#builder(Class) parts}.
  *
  * @param settings the domains and other settings of the whole cluster
  * @param localSettings what operators have set for this node only
+ * @param capabilities the declarations of all capabilities of the node
  * @param hooks receives the running parts of the capability
  */
 public record NodeContext(
@@ -34,6 +36,7 @@ public record NodeContext(
         Timers timers,
         MeterRegistry metrics,
         SecureRandom random,
+        List<Capability<?>> capabilities,
         NodeHooks hooks) {
 
     /** Returns the cluster's primary domain, or the one in the configuration file while the cluster has none. */

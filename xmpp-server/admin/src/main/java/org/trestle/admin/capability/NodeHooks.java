@@ -6,6 +6,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.net.http.HttpRoute;
@@ -24,6 +25,8 @@ public final class NodeHooks {
     private final BiConsumer<String, AutoCloseable> shutdown;
     private final NodeParts parts = new NodeParts();
     private final List<Subsystem> subsystems = new CopyOnWriteArrayList<>();
+    private final List<CommandGroup> commandGroups = new CopyOnWriteArrayList<>();
+    private final List<Object> executors = new CopyOnWriteArrayList<>();
     private final List<AlarmTracker.Source> alarms = new CopyOnWriteArrayList<>();
     private final List<HttpRoute> routes = new CopyOnWriteArrayList<>();
     private final List<SharedPortProtocol> httpsProtocols = new CopyOnWriteArrayList<>();
@@ -47,17 +50,19 @@ public final class NodeHooks {
 
     // The methods that capabilities call.
 
-    /** Adds commands, checks for the doctor and a life cycle. Subsystems start in this order and stop in reverse order. */
+    /** Adds checks for the doctor and a life cycle. Subsystems start in this order and stop in reverse order. */
     public void add(Subsystem subsystem) {
         subsystems.add(subsystem);
     }
 
-    /** Adds commands that need neither checks nor a life cycle. {@code target} executes them. */
-    public <T> void addCommands(List<CommandDefinition<T, ?>> definitions, T target) {
-        add(new CommandGroup(definitions.get(0).words(), CommandDefinition.bind(definitions, target)));
+    /** Returns the object of this type that executes commands that have been added before. */
+    public <T> T executor(Class<T> type) {
+        return executors.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow();
     }
-
-    private record CommandGroup(String name, List<ConsoleCommand<?>> commands) implements Subsystem {}
 
     /** Closes a resource when the node stops, after all subsystems have stopped. */
     public void closeWithNode(String name, AutoCloseable resource) {
@@ -100,6 +105,15 @@ public final class NodeHooks {
 
     // The methods that the node calls.
 
+    /** Adds commands that a capability has declared, and their executor too if it is a {@link Subsystem}. */
+    public <T> void addCommands(List<CommandDefinition<T, ?>> definitions, T executor, @Nullable String helpAfter) {
+        commandGroups.add(new CommandGroup(CommandDefinition.bind(definitions, executor), helpAfter));
+        executors.add(executor);
+        if (executor instanceof Subsystem subsystem) {
+            add(subsystem);
+        }
+    }
+
     /** Sets how all commands interpret the names of users. */
     public void setUserNames(UserNameArguments parser) {
         userNames = parser;
@@ -114,10 +128,9 @@ public final class NodeHooks {
         return List.copyOf(subsystems);
     }
 
-    /** Returns the commands of the subsystems that have been added so far. */
+    /** Returns the commands that have been added so far, in the order of help. */
     public List<ConsoleCommand<?>> commands() {
-        return subsystems.stream()
-                .flatMap(subsystem -> subsystem.commands().stream())
+        return CommandGroup.inHelpOrder(commandGroups).stream()
                 .<ConsoleCommand<?>>map(command -> userNames.applyTo(command).with(changeDetectors.apply(command)))
                 .toList();
     }

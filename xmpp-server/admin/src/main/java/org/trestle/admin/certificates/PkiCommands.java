@@ -12,11 +12,9 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.EncryptedKeys;
@@ -32,7 +30,7 @@ import org.trestle.runtime.shell.ConsoleException;
  * The {@code pki} commands, which manage keys, certificate signing requests and certificates in the node's {@code pki}
  * directory.
  */
-public final class PkiCommands implements Subsystem {
+public final class PkiCommands {
     private static final String PASSWORD_FILE = "--password-file";
 
     private static final OutputFields<List<String>> FILES =
@@ -53,16 +51,6 @@ public final class PkiCommands implements Subsystem {
     /** The action of a {@code pki} command. Its PKI exceptions are converted to console errors. */
     private interface Step<R> {
         R run(PkiCommands commands, ConsoleRequest request) throws PkiException, ConsoleException, IOException;
-    }
-
-    @Override
-    public String name() {
-        return "certificates";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<PkiCommands, ?>> definitions() {

@@ -18,16 +18,14 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
-public final class SshCommands implements Subsystem {
+public final class SshCommands {
     private record SshStatus(String state, int port, String fingerprint, List<String> names) {}
 
     private static final OutputFields<SshStatus> STATUS = OutputFields.<SshStatus>of()
@@ -66,16 +64,6 @@ public final class SshCommands implements Subsystem {
 
     public SshCommands(Dependencies dependencies) {
         this.dependencies = dependencies;
-    }
-
-    @Override
-    public String name() {
-        return "accounts of SSH";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SshCommands, ?>> definitions() {

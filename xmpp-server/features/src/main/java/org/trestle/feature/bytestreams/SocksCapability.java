@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
-import org.trestle.admin.capability.NodeHooks;
 
 /** Registers the SOCKS5 proxy (XEP-0065) with the node. It shares the HTTPS port. */
 public final class SocksCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<SocksProxy> DECLARATION = Capability.builder(SocksProxy.class)
             .feature((earlier, parts) -> new BytestreamsFeature(parts))
-            .commands(SocksCommands::definitions)
+            .commands(SocksCommands::definitions, (node, proxy) -> new SocksCommands(proxy))
+            .install(SocksCapability::install)
             .settings(SocksCommands::settings)
             .table("socks-proxy", CONFIGURATION)
             .metric("socks.relayed", "Bytes that the SOCKS5 proxy has written to clients.")
@@ -22,18 +22,18 @@ public final class SocksCapability {
 
     private SocksCapability() {}
 
-    public static void install(NodeContext node) {
+    public static SocksProxy proxy(NodeContext node) {
         HttpsOrigin origin = node.origin();
-        SocksProxy proxy = new SocksProxy(
+        return new SocksProxy(
                 node.cluster(),
                 outside -> streamHost(outside ? origin.outside() : origin.own()),
                 node.timers(),
                 node.metrics());
+    }
 
-        NodeHooks hooks = node.hooks();
-        hooks.add(new SocksCommands(proxy));
-        hooks.parts().provide(SocksProxy.class, proxy);
-        hooks.addHttpsProtocol(proxy);
+    private static void install(NodeContext node, SocksProxy proxy) {
+        node.hooks().parts().provide(SocksProxy.class, proxy);
+        node.hooks().addHttpsProtocol(proxy);
     }
 
     private static SocksProxy.@Nullable StreamHost streamHost(@Nullable String origin) {

@@ -10,7 +10,6 @@ import org.trestle.base.address.IdnConverter;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -47,11 +46,6 @@ public final class SocksCommands implements Subsystem {
     @Override
     public String name() {
         return "SOCKS5 proxy";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SocksCommands, ?>> definitions() {

@@ -11,10 +11,14 @@ import org.trestle.xmpp.placement.Pools;
 
 /** Registers the support for connectors, and the monitoring of components, with the node. */
 public final class ConnectorCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature(NodeListFeature::new)
             .feature(ProgramReportFeature::new)
-            .commands(ConnectorCommands::definitions)
+            .install(ConnectorCapability::install)
+            .commands(
+                    ConnectorCommands::definitions,
+                    (node, parts) -> new ConnectorCommands(
+                            node.cluster(), node.callBridges(), node.config().data(), parts.nodes()))
             .table(MissingComponentAlarms.TABLE, TableKind.LIVE_STATE)
             .metric(
                     "xmpp.component.missing",
@@ -42,7 +46,10 @@ public final class ConnectorCapability {
 
     private ConnectorCapability() {}
 
-    public static void install(NodeContext node, NodeListQuery nodes, Supplier<List<ConnectorNote>> notes) {
+    /** @param notes supplies what this node has observed about its connectors */
+    public record Parts(NodeListQuery nodes, Supplier<List<ConnectorNote>> notes) {}
+
+    private static void install(NodeContext node, Parts parts) {
         MissingComponentAlarms missing = new MissingComponentAlarms(
                 node.cluster(), node.callBridges(), node.settings()::domainNames, node.timers(), node.metrics());
         node.hooks().addAlarms(missing);
@@ -50,16 +57,8 @@ public final class ConnectorCapability {
         node.hooks().addAlarms(new UnresponsiveProgramAlarms(pools.leases(), node.timers()));
         node.hooks().addAlarms(new MissingStandbyAlarms(pools, node.timers()));
         node.hooks().addAlarms(new PoolOutageAlarms(pools, node.callBridges(), node.settings()::domainNames));
-        node.hooks().addAlarms(new NameConflictAlarms(pools, notes));
+        node.hooks().addAlarms(new NameConflictAlarms(pools, parts.notes()));
         node.hooks().closeWithNode("the metrics of pools", new PoolMetrics(pools, node.metrics()));
         node.hooks().closeWithNode("the record of components", missing);
-        node.hooks()
-                .addCommands(
-                        ConnectorCommands.definitions(),
-                        new ConnectorCommands(
-                                node.cluster(),
-                                node.callBridges(),
-                                node.config().data(),
-                                nodes));
     }
 }

@@ -5,15 +5,11 @@ import org.trestle.admin.capability.NodeContext;
 
 /** Registers the server's contact addresses (XEP-0157) with the node. */
 public final class ContactCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(ContactFeature::new)
-            .commands(ContactCommands::definitions)
+            .commands(ContactCommands::definitions, node -> new ContactCommands(node.cluster()))
             .settings(ContactCommands::settings)
             .build();
 
     private ContactCapability() {}
-
-    public static void install(NodeContext node) {
-        node.hooks().addCommands(ContactCommands.definitions(), new ContactCommands(node.cluster()));
-    }
 }

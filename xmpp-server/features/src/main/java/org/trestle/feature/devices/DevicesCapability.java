@@ -10,10 +10,13 @@ import org.trestle.protocol.jid.BareJid;
 public final class DevicesCapability {
     private DevicesCapability() {}
 
-    public static Capability declaration(AccountDevices.PushDevices pushDevices) {
+    public static Capability<NodeContext> declaration(AccountDevices.PushDevices pushDevices) {
         return Capability.builder()
                 .feature(() -> new DevicesFeature(pushDevices))
-                .commands(UserDeviceCommands::definitions)
+                .commands(
+                        UserDeviceCommands::definitions,
+                        node -> new UserDeviceCommands(node.cluster(), node.accounts(), pushDevices))
+                .helpAfter("xmpp user disconnect")
                 .access(
                         (node, jid) -> grantsOf(new AccountDevices(node.cluster(), node.accounts(), pushDevices), jid),
                         "of-account.fast-tokens",
@@ -33,12 +36,5 @@ public final class DevicesCapability {
                                 + (device.push() ? ", push notifications" : ""),
                         () -> devices.logOut(account, List.of(device.name()))))
                 .toList();
-    }
-
-    public static void install(NodeContext node, AccountDevices.PushDevices pushDevices) {
-        node.hooks()
-                .addCommands(
-                        UserDeviceCommands.definitions(),
-                        new UserDeviceCommands(node.cluster(), node.accounts(), pushDevices));
     }
 }

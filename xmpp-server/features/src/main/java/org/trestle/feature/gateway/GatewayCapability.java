@@ -5,19 +5,14 @@ import org.trestle.admin.capability.NodeContext;
 
 /** Registers the commands and the privileges of gateways with the node. */
 public final class GatewayCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(PrivilegeFeature::new)
-            .commands(GatewayCommands::definitions)
+            .commands(
+                    GatewayCommands::definitions,
+                    node -> new GatewayCommands(
+                            node.cluster(), node.callBridges().gateways(), node.settings(), node.random()))
             .settings(GatewayCommands::settings)
             .build();
 
     private GatewayCapability() {}
-
-    public static void install(NodeContext node) {
-        node.hooks()
-                .addCommands(
-                        GatewayCommands.definitions(),
-                        new GatewayCommands(
-                                node.cluster(), node.callBridges().gateways(), node.settings(), node.random()));
-    }
 }

@@ -3,7 +3,6 @@ package org.trestle.feature.groups;
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
-import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.feature.muc.MucFeature;
@@ -12,11 +11,15 @@ import org.trestle.feature.roster.RosterFeature;
 
 /** Registers groups with the node. */
 public final class GroupsCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<GroupSyncTask> DECLARATION = Capability.builder(GroupSyncTask.class)
             .feature((earlier, parts) -> new GroupRoomsFeature(
                     Capability.find(earlier, MucFeature.class), Capability.find(earlier, PubSubFeature.class)))
             .featureAfter(RosterFeature.class, GroupRostersFeature::new)
-            .commands(GroupCommands::definitions)
+            .commands(
+                    GroupCommands::definitions,
+                    (node, sync) -> new GroupCommands(node.cluster(), node.settings(), sync))
+            .helpAfter("xmpp user import-contacts")
+            .install(GroupsCapability::install)
             .settings(GroupSections::all)
             .table(GroupStore.TABLE, CONFIGURATION)
             .table(GroupStore.NAMES, CONFIGURATION)
@@ -31,10 +34,7 @@ public final class GroupsCapability {
 
     private GroupsCapability() {}
 
-    /** @param executor updates rosters and rooms */
-    public static void install(NodeContext node, SharedRosterSync rosters, Executor executor) {
-        GroupSyncTask sync = new GroupSyncTask(node.cluster(), rosters, node.timers(), executor, node.metrics());
-        node.hooks().addCommands(GroupCommands.definitions(), new GroupCommands(node.cluster(), node.settings(), sync));
+    private static void install(NodeContext node, GroupSyncTask sync) {
         node.hooks().addAlarms(sync);
         node.hooks().closeWithNode("synchronization of groups", sync);
     }

@@ -5,7 +5,6 @@ import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +22,15 @@ import org.trestle.feature.roster.RosterFeature;
 /** Registers invitation and reset links with the node. */
 public final class InvitationCapability {
     /** Backups omit the links, because a restore would otherwise revive those that were used or revoked since. */
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature((earlier, parts) -> new InvitationFeature(
                     Capability.find(earlier, RosterFeature.class),
                     Capability.find(earlier, RegisterFeature.class),
                     parts))
-            .commands(InvitationCommands::definitions)
+            .commands(
+                    InvitationCommands::definitions,
+                    (node, parts) -> new InvitationCommands(node, store(node), domain -> origin(node, parts, domain)))
+            .install(InvitationCapability::install)
             .settings(InvitationCommands::settings)
             .table(InvitationStore.TABLE, LIVE_STATE)
             .table(InvitationStore.ACCOUNTS, LIVE_STATE)
@@ -40,11 +42,13 @@ public final class InvitationCapability {
 
     private InvitationCapability() {}
 
+    /** @param operatorUrl supplies the address that an operator has set for people outside, or null */
+    public record Parts(Supplier<@Nullable String> operatorUrl) {}
+
     /** Returns the open links that reset the account's password, or that it has created. */
     private static List<AccessGrant> grantsOf(NodeContext node, String jid) {
         List<AccessGrant> grants = new ArrayList<>();
-        for (InvitationStore.Stored stored :
-                new InvitationStore(node.cluster(), node.accounts(), node.timers()::now).list()) {
+        for (InvitationStore.Stored stored : store(node).list()) {
             Invitation link = stored.invitation();
             Invitation.Issuer issuer = link.issuer();
             AdministratorCredential creator = link.creator();
@@ -64,22 +68,25 @@ public final class InvitationCapability {
 
     /** Returns a test of whether an open link names a bare JID, which nobody else may then choose. */
     public static Predicate<String> reservedNames(NodeContext node) {
-        InvitationStore store = new InvitationStore(node.cluster(), node.accounts(), node.timers()::now);
+        InvitationStore store = store(node);
         return jid -> store.forAccount(jid) != null;
     }
 
-    /** @param operatorUrl supplies the address that an operator has set for people outside, or null */
-    public static void install(NodeContext node, Supplier<@Nullable String> operatorUrl) {
+    private static InvitationStore store(NodeContext node) {
+        return new InvitationStore(node.cluster(), node.accounts(), node.timers()::now);
+    }
+
+    private static @Nullable String origin(NodeContext node, Parts parts, String domain) {
+        String url = parts.operatorUrl().get();
+        return url == null ? node.origin().certified(domain) : url;
+    }
+
+    private static void install(NodeContext node, Parts parts) {
         Cluster cluster = node.cluster();
-        InvitationStore store = new InvitationStore(cluster, node.accounts(), node.timers()::now);
-        Function<String, @Nullable String> origin = domain -> {
-            String url = operatorUrl.get();
-            return url == null ? node.origin().certified(domain) : url;
-        };
+        InvitationStore store = store(node);
         NodeHooks hooks = node.hooks();
-        hooks.addCommands(InvitationCommands.definitions(), new InvitationCommands(node, store, origin));
         hooks.addRoute(new InvitationRoute(new InvitationRedeemer(cluster, node.accounts(), store, node.timers())));
-        hooks.parts().provide(InvitationAdHocCommands.LinkOrigin.class, origin::apply);
+        hooks.parts().provide(InvitationAdHocCommands.LinkOrigin.class, domain -> origin(node, parts, domain));
         InvitationStore confirmed = new InvitationStore(cluster, node.accounts(), node.timers()::confirmedNow);
         ClusterTask cleanup = new ClusterTask(
                 cluster,

@@ -16,8 +16,11 @@ import org.trestle.feature.pubsub.AccountPepDataAccess;
 
 /** Registers accounts from LDAP directories with the node. */
 public final class LdapCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(LdapCommands::definitions)
+    public static final Capability<LdapService> DECLARATION = Capability.builder(LdapService.class)
+            .commands(
+                    LdapCommands::definitions,
+                    (node, ldap) -> new LdapCommands(node.cluster(), ldap, node.settings()::domainNames))
+            .install(LdapCapability::install)
             .settings(LdapSections::all)
             .table("ldap-sources", CONFIGURATION)
             .table("of-account.ldap-entry", CONFIGURATION)
@@ -40,16 +43,16 @@ public final class LdapCapability {
     private LdapCapability() {}
 
     /** @param executor runs the updates of vCards */
-    public static void install(NodeContext node, SharedRosterSync rosters, Executor executor) {
+    public static LdapService service(NodeContext node, SharedRosterSync rosters, Executor executor) {
         Cluster cluster = node.cluster();
         AccountPepDataAccess profiles = new AccountPepDataAccess(cluster, node.store(), node.timers(), executor);
-        LdapService ldap =
-                new LdapService(cluster, node.accounts(), profiles::mergeVCard, rosters, node.timers(), node.metrics());
+        return new LdapService(cluster, node.accounts(), profiles::mergeVCard, rosters, node.timers(), node.metrics());
+    }
 
+    private static void install(NodeContext node, LdapService ldap) {
         NodeHooks hooks = node.hooks();
-        hooks.add(new LdapCommands(cluster, ldap, node.settings()::domainNames));
         hooks.parts().provide(ExternalPasswordVerifier.class, ldap);
         hooks.addAlarms(ldap);
-        hooks.addSecrets(new LdapSettingsStore(cluster.tables())::secrets);
+        hooks.addSecrets(new LdapSettingsStore(node.cluster().tables())::secrets);
     }
 }

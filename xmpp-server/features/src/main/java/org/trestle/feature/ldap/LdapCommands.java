@@ -26,7 +26,6 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -85,11 +84,6 @@ public final class LdapCommands implements Subsystem {
     @Override
     public void close() {
         service.close();
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<LdapCommands, ?>> definitions() {

@@ -20,9 +20,13 @@ import org.trestle.xmpp.stream.LoginListener;
 
 /** Registers single sign-on through OpenID Connect with the node. */
 public final class OidcCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(OidcCommands::definitions)
-            .commands(LinkedAccountCommands::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(OidcCommands::definitions, OidcCapability::providerCommands)
+            .commands(
+                    LinkedAccountCommands::definitions,
+                    (node, parts) -> new LinkedAccountCommands(
+                            node.cluster(), parts.accounts, parts.grants, parts.providers, parts.confirmer))
+            .install(OidcCapability::install)
             .settings(OidcSections::all)
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
@@ -43,17 +47,39 @@ public final class OidcCapability {
 
     private OidcCapability() {}
 
-    /**
-     * What single sign-on needs besides the context.
-     *
-     * @param operators the accounts that can log in while the provider is down
-     * @param clusterKey protects the cookies
-     */
-    public record Dependencies(
-            ReplicatedAccountStore accounts,
-            OperatorAccountStore operators,
-            ClusterKey clusterKey,
-            LoginListener journal) {}
+    /** What the commands and the routes of single sign-on share. */
+    public static final class Parts {
+        private final ReplicatedAccountStore accounts;
+        private final OperatorAccountStore operators;
+        private final ClusterKey clusterKey;
+        private final LoginListener journal;
+        private final OidcSettingsStore settings;
+        private final GrantStore grants;
+        private final ProviderMonitor providers;
+        private final PersonConfirmer confirmer;
+
+        /**
+         * @param operators the accounts that can log in while the provider is down
+         * @param clusterKey protects the cookies
+         */
+        public Parts(
+                NodeContext node,
+                ReplicatedAccountStore accounts,
+                OperatorAccountStore operators,
+                ClusterKey clusterKey,
+                LoginListener journal) {
+            this.accounts = accounts;
+            this.operators = operators;
+            this.clusterKey = clusterKey;
+            this.journal = journal;
+
+            Tables tables = node.cluster().tables();
+            settings = new OidcSettingsStore(tables);
+            grants = new GrantStore(tables, node.timers());
+            providers = new ProviderMonitor(settings, node.timers());
+            confirmer = new PersonConfirmer(accounts, new IdentityLinkStore(tables), grants);
+        }
+    }
 
     private static List<AccessGrant> grantsOf(NodeContext node, String jid) {
         Grant grant = new GrantStore(node.cluster().tables(), node.timers()).find(jid);
@@ -62,42 +88,39 @@ public final class OidcCapability {
                 : List.of();
     }
 
-    public static void install(NodeContext node, Dependencies uses) {
-        Tables tables = node.cluster().tables();
-        ReplicatedAccountStore accounts = uses.accounts();
-        OidcSettingsStore settings = new OidcSettingsStore(tables);
-        GrantStore grants = new GrantStore(tables, node.timers());
-        ProviderMonitor providers = new ProviderMonitor(settings, node.timers());
-        PersonConfirmer confirmer = new PersonConfirmer(accounts, new IdentityLinkStore(tables), grants);
-        BrowserSessions sessions = new BrowserSessions(tables, accounts, grants, uses.clusterKey());
-        NodeHooks hooks = node.hooks();
-        hooks.add(new OidcCommands(
+    private static OidcCommands providerCommands(NodeContext node, Parts parts) {
+        return new OidcCommands(
                 node,
-                uses.operators(),
-                grants,
-                providers,
-                new TrialLinks(uses.clusterKey(), node.timers()),
+                parts.operators,
+                parts.grants,
+                parts.providers,
+                new TrialLinks(parts.clusterKey, node.timers()),
                 new OidcMaintenance(
                         node.cluster(),
                         node.timers(),
                         node.metrics(),
-                        providers,
-                        confirmer,
-                        accounts.devicePasswordStore())));
-        hooks.addCommands(
-                LinkedAccountCommands.definitions(),
-                new LinkedAccountCommands(node.cluster(), accounts, grants, providers, confirmer));
+                        parts.providers,
+                        parts.confirmer,
+                        parts.accounts.devicePasswordStore()));
+    }
+
+    private static void install(NodeContext node, Parts parts) {
+        Tables tables = node.cluster().tables();
+        BrowserSessions sessions = new BrowserSessions(tables, parts.accounts, parts.grants, parts.clusterKey);
+
+        NodeHooks hooks = node.hooks();
         hooks.addRoute(new SignInRoute(
-                providers,
-                new SignInHandler(tables, accounts, grants, InvitationCapability.reservedNames(node)),
+                parts.providers,
+                new SignInHandler(tables, parts.accounts, parts.grants, InvitationCapability.reservedNames(node)),
                 sessions,
-                uses.clusterKey(),
-                uses.journal(),
+                parts.clusterKey,
+                parts.journal,
                 node.timers()));
-        hooks.addRoute(new SessionRoute(settings, sessions, grants, accounts.devicePasswordStore(), node.timers()));
+        hooks.addRoute(new SessionRoute(
+                parts.settings, sessions, parts.grants, parts.accounts.devicePasswordStore(), node.timers()));
         hooks.parts().provide(SingleSignOn.class, sessions);
-        hooks.addAlarms(providers);
-        hooks.addAlarms(confirmer);
-        hooks.addSecrets(settings::secrets);
+        hooks.addAlarms(parts.providers);
+        hooks.addAlarms(parts.confirmer);
+        hooks.addSecrets(parts.settings::secrets);
     }
 }

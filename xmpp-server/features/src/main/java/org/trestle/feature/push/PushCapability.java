@@ -11,9 +11,9 @@ import org.trestle.protocol.jid.BareJid;
 
 /** Registers push notifications (XEP-0357) with the node. */
 public final class PushCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(PushFeature::new)
-            .commands(PushCommands::definitions)
+            .commands(PushCommands::definitions, node -> new PushCommands(node.cluster()))
             .settings(PushCommands::settings)
             .table(PushRegistrationStore.TABLE, DURABLE_STATE)
             .secret(StoredSecret.of(
@@ -26,10 +26,6 @@ public final class PushCapability {
             .build();
 
     private PushCapability() {}
-
-    public static void install(NodeContext node) {
-        node.hooks().addCommands(PushCommands.definitions(), new PushCommands(node.cluster()));
-    }
 
     /** Returns the devices of an account that get notifications, each with the resource that it last used. */
     public static Map<String, String> devices(Cluster cluster, BareJid account) {

@@ -8,9 +8,9 @@ import org.trestle.feature.blocking.BlockingFeature;
 
 /** Registers spam reports and the protection against strangers with the node. */
 public final class SpamCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .featureAfter(BlockingFeature.class, SpamReportFeature::new)
-            .commands(SpamCommands::definitions)
+            .commands(SpamCommands::definitions, node -> new SpamCommands(node.cluster(), node.accounts()))
             .settings(SpamCommands::settings)
             .table(SpamReportStore.TABLE, DURABLE_STATE)
             .table(CorrespondentStore.TABLE, DURABLE_STATE)
@@ -21,8 +21,4 @@ public final class SpamCapability {
             .build();
 
     private SpamCapability() {}
-
-    public static void install(NodeContext node) {
-        node.hooks().addCommands(SpamCommands.definitions(), new SpamCommands(node.cluster(), node.accounts()));
-    }
 }

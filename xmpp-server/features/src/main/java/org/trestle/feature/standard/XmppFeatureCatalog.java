@@ -6,6 +6,7 @@ import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
 import org.trestle.feature.adhoc.AdHocFeature;
 import org.trestle.feature.admin.AdminFeature;
 import org.trestle.feature.bind.Bind2Feature;
@@ -16,14 +17,8 @@ import org.trestle.feature.csi.CsiFeature;
 import org.trestle.feature.disco.DiscoFeature;
 import org.trestle.feature.hostmeta.HostMetaFeature;
 import org.trestle.feature.last.LastActivityFeature;
-import org.trestle.feature.mam.AccountArchiveFeature;
 import org.trestle.feature.offline.OfflineFeature;
 import org.trestle.feature.offline.OfflineStore;
-import org.trestle.feature.pubsub.PubSubFeature;
-import org.trestle.feature.pubsub.store.PubSubAccess;
-import org.trestle.feature.pubsub.store.PubSubScheduler;
-import org.trestle.feature.roster.ContactAccess;
-import org.trestle.feature.roster.RosterFeature;
 import org.trestle.feature.stanzaid.StanzaIdFeature;
 import org.trestle.feature.time.TimeFeature;
 import org.trestle.feature.turn.extdisco.ExtDiscoFeature;
@@ -34,18 +29,15 @@ import org.trestle.xmpp.ping.PingFeature;
 /** The features that every XMPP server has. A feature with commands or options has a {@link Capability} of its own. */
 public final class XmppFeatureCatalog {
 
-    public static final Capability STANDARD = Capability.builder()
+    public static final Capability<NodeContext> STANDARD = Capability.builder()
             .feature(PingFeature::new)
-            .feature(RosterFeature::new)
             .feature(CarbonsFeature::new)
             .feature(BlockingFeature::new)
             .feature(StanzaIdFeature::new)
             .feature(OfflineFeature::new)
-            .feature(AccountArchiveFeature::new)
             .feature(CsiFeature::new)
             .feature(Bind2Feature::new)
             .feature(DiscoFeature::new)
-            .feature(PubSubFeature::new)
             .feature(ExtDiscoFeature::new)
             .feature(VersionFeature::new)
             .feature(CapsFeature::new)
@@ -54,21 +46,11 @@ public final class XmppFeatureCatalog {
             .feature(AdHocFeature::new)
             .feature(AdminFeature::new)
             .feature(HostMetaFeature::new)
-            .table("of-account.shared-contacts", CONFIGURATION)
-            .table("of-account.rosters", CONFIGURATION)
             .table("of-account.blocking", CONFIGURATION)
             .table("of-account.last-seen", DURABLE_STATE)
             .table("of-account.offline", DURABLE_STATE)
             .table("of-account.offline-taker", LIVE_STATE)
-            .table("of-account.archive-preferences", CONFIGURATION)
-            // The DURABLE_STATE tables of publish-subscribe are indexes; the data itself is in the store.
-            .table("pubsub-nodes", DURABLE_STATE)
-            .table("of-account.pubsub-members", DURABLE_STATE)
-            .table("of-account.avatar", DURABLE_STATE)
-            .table("of-account.pubsub-remote", LIVE_STATE)
-            .access(PubSubAccess::grantsOf, "of-account.pubsub-members")
-            .access(ContactAccess::grantsOf, "of-account.rosters")
-            .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS, PubSubScheduler.PUBSUB_REQUESTS))
+            .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS))
             .build();
 
     private XmppFeatureCatalog() {}

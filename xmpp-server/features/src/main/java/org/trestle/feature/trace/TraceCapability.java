@@ -10,20 +10,17 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /** Registers the tracing of stanzas with the node. */
 public final class TraceCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature((earlier, parts) -> new TapFeature(parts.find(StanzaTracer.class)))
-            .commands(TraceCommands::definitions)
+            .commands(TraceCommands::definitions, TraceCapability::commands)
             .build();
 
     private TraceCapability() {}
 
-    public static void install(NodeContext node) {
+    private static TraceCommands commands(NodeContext node) {
         StanzaTracer tracer = new StanzaTracer(node.cluster(), node.timers());
         node.hooks().parts().provide(StanzaTracer.class, tracer);
-        node.hooks()
-                .addCommands(
-                        TraceCommands.definitions(),
-                        new TraceCommands(node.cluster(), node.accounts(), node.callBridges(), tracer));
+        return new TraceCommands(node.cluster(), node.accounts(), node.callBridges(), tracer);
     }
 
     /** Connects each new XMPP server to the tracer, which a server without a node lacks. */

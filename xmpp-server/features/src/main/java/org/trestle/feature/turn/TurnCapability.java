@@ -7,16 +7,26 @@ import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
-import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.relay.RelayHeapLimit;
 
-/** Registers the commands, tables and metrics of the TURN relay with the node. {@link TurnService} runs the relay. */
+/** Registers the TURN relay with the node. {@link TurnService} runs the relay. */
 public final class TurnCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(TurnSubsystem::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(
+                    TurnCommands::definitions,
+                    (node, parts) -> new TurnCommands(
+                            node.cluster(),
+                            parts.turn(),
+                            new RelayRefusalCollector(parts.turn().journal(), node.cluster())))
+            .commands(
+                    TurnListenerCommands::definitions,
+                    (node, parts) -> new TurnListenerCommands(node.cluster(), parts.identities(), parts.turn()))
+            .commands(
+                    TurnCredentialCommands::definitions,
+                    (node, parts) -> new TurnCredentialCommands(node.cluster(), parts.turn()))
+            .install((node, parts) -> node.hooks().add(new TurnSubsystem(parts.turn(), parts.hasEdges())))
             .settings(TurnSections::all)
             .table("turn-users", CONFIGURATION)
             .table("turn-keys", CONFIGURATION)
@@ -63,11 +73,5 @@ public final class TurnCapability {
     private TurnCapability() {}
 
     /** @param hasEdges whether the cluster has edges, which relay for the clients outside */
-    public static void install(
-            NodeContext node, TurnService turn, TlsIdentityArgumentLoader identities, BooleanSupplier hasEdges) {
-        Cluster cluster = node.cluster();
-        node.hooks()
-                .add(new TurnSubsystem(
-                        cluster, identities, turn, new RelayRefusalCollector(turn.journal(), cluster), hasEdges));
-    }
+    public record Parts(TurnAdminOperations turn, TlsIdentityArgumentLoader identities, BooleanSupplier hasEdges) {}
 }

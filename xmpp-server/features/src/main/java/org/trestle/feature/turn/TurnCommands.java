@@ -13,7 +13,6 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -76,10 +75,6 @@ public final class TurnCommands {
         this.turn = turn;
         this.refusals = refusals;
         this.change = new TurnReconfigurer(cluster, turn);
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<TurnCommands, ?>> definitions() {

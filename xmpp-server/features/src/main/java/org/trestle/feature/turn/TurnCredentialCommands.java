@@ -14,7 +14,6 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.EnableDisableArgumentParser;
 import org.trestle.runtime.console.OutputFields;
@@ -77,10 +76,6 @@ public final class TurnCredentialCommands {
     public TurnCredentialCommands(Cluster cluster, TurnAdminOperations turn) {
         this.cluster = cluster;
         this.turn = turn;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<TurnCredentialCommands, ?>> definitions() {

@@ -11,7 +11,6 @@ import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.EnableDisableArgumentParser;
 import org.trestle.runtime.shell.ConsoleException;
@@ -29,10 +28,6 @@ public final class TurnListenerCommands {
         this.identities = identities;
         this.turn = turn;
         this.change = new TurnReconfigurer(cluster, turn);
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<TurnListenerCommands, ?>> definitions() {

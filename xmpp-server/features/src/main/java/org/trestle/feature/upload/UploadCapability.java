@@ -21,9 +21,13 @@ import org.trestle.store.blob.DiskBlobStore;
 
 /** Registers HTTP upload (XEP-0363) with the node. */
 public final class UploadCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature((earlier, parts) -> new UploadFeature(parts))
-            .commands(UploadCommands::definitions)
+            .commands(
+                    UploadCommands::definitions,
+                    (node, parts) -> new UploadCommands(parts.uploads(), parts.diagnostics()))
+            .commands(BucketCommands::definitions, (node, parts) -> new BucketCommands(parts.uploads()))
+            .install(UploadCapability::install)
             .settings(UploadSections::all)
             .table("upload-policy", CONFIGURATION)
             // A rollback must not disconnect the bucket that holds the uploaded files.
@@ -59,8 +63,10 @@ public final class UploadCapability {
 
     private UploadCapability() {}
 
+    public record Parts(UploadService uploads, UploadDiagnostics diagnostics) {}
+
     /** @param guestUrl supplies the URL that an operator has set for guests, or null */
-    public static void install(NodeContext node, Supplier<@Nullable String> guestUrl) throws IOException {
+    public static Parts parts(NodeContext node, Supplier<@Nullable String> guestUrl) throws IOException {
         Path data = node.config().data();
         UploadService uploads = new UploadService(
                 node.cluster(),
@@ -69,14 +75,15 @@ public final class UploadCapability {
                 () -> linkOrigin(guestUrl.get(), node),
                 node.timers(),
                 node.metrics());
-        UploadDiagnostics diagnostics =
-                new UploadDiagnostics(node.config().node().name(), uploads);
+        return new Parts(uploads, new UploadDiagnostics(node.config().node().name(), uploads));
+    }
 
+    private static void install(NodeContext node, Parts parts) {
+        UploadService uploads = parts.uploads();
         NodeHooks hooks = node.hooks();
-        hooks.add(new UploadCommands(uploads, diagnostics));
         hooks.parts().provide(UploadService.class, uploads);
         hooks.addRoute(uploads.route());
-        hooks.addAlarms(diagnostics);
+        hooks.addAlarms(parts.diagnostics());
         hooks.addBackupSection(new UploadBackup(uploads));
         hooks.parts()
                 .provide(

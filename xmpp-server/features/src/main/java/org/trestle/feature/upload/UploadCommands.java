@@ -4,7 +4,6 @@ import java.net.URL;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +30,6 @@ import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
@@ -154,20 +152,7 @@ public final class UploadCommands implements Subsystem {
         return List.of(new ServiceState("S3", uploads.bucket.failure()));
     }
 
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        List<ConsoleCommand<?>> all = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
-        all.addAll(CommandDefinition.bind(BucketCommands.definitions(), new BucketCommands(uploads)));
-        return all;
-    }
-
-    public static List<CommandDefinition<?, ?>> definitions() {
-        List<CommandDefinition<?, ?>> all = new ArrayList<>(ownDefinitions());
-        all.addAll(BucketCommands.definitions());
-        return all;
-    }
-
-    private static List<CommandDefinition<UploadCommands, ?>> ownDefinitions() {
+    static List<CommandDefinition<UploadCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.readOnly(
                         "xmpp upload status",

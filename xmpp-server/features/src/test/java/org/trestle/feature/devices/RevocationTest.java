@@ -276,7 +276,20 @@ final class RevocationTest extends RealServers {
     private List<AccessGrant> memberships() throws Exception {
         TestCluster.Node node = cluster.node(0);
         NodeContext context = new NodeContext(
-                null, null, node, node.store, accounts, null, null, null, null, cluster.timers, null, null, null);
+                null,
+                null,
+                node,
+                node.store,
+                accounts,
+                null,
+                null,
+                null,
+                null,
+                cluster.timers,
+                null,
+                null,
+                List.of(),
+                null);
         List<AccessGrant> grants = new ArrayList<>(RoomAccess.grantsOf(context, ALICE));
         grants.addAll(PubSubAccess.grantsOf(context, ALICE));
         return grants;

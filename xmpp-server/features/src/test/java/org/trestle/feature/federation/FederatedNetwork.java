@@ -100,13 +100,13 @@ public final class FederatedNetwork implements RemoteServerDialer, AutoCloseable
     private final EventLoopGroup loops = NettyTransportSelector.group(2, "federation-test");
     private final Map<String, Site> sites = new ConcurrentHashMap<>();
 
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
     public FederatedNetwork() throws Exception {
         this(TestCapabilities.ALL);
     }
 
-    public FederatedNetwork(List<Capability> capabilities) throws Exception {
+    public FederatedNetwork(List<Capability<?>> capabilities) throws Exception {
         this.capabilities = capabilities;
     }
 

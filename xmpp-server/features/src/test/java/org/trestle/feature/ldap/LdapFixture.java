@@ -33,6 +33,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.support.TestConsole;
+import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.server.RealServers;
 import org.trestle.server.ReusingKeyDerivation;
 import org.trestle.server.TestCluster;
@@ -142,7 +143,8 @@ public abstract class LdapFixture extends RealServers {
 
     /** Runs a command of {@code xmpp ldap}, answers its prompt with the secret, and returns its output. */
     String command(String secret, String line) throws IOException {
-        String output = TestConsole.run(capability().commands(), "ldap " + line, secret);
+        String output = TestConsole.run(
+                CommandDefinition.bind(LdapCommands.definitions(), capability()), "ldap " + line, secret);
         assertFalse(output.contains(TestLdapServer.SERVICE_PASSWORD), output);
         return output;
     }

@@ -10,7 +10,7 @@ import org.trestle.xmpp.feature.DeclaredHandler;
 public final class DeclaredHandlers {
     private DeclaredHandlers() {}
 
-    public static List<DeclaredHandler> of(List<Capability> capabilities) throws Exception {
+    public static List<DeclaredHandler> of(List<Capability<?>> capabilities) throws Exception {
         try (FederatedNetwork network = new FederatedNetwork(capabilities)) {
             return network.site(TestCluster.DOMAIN, 1)
                     .cluster

@@ -10,6 +10,8 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.feature.devices.DevicesCapability;
+import org.trestle.feature.groups.GroupSections;
+import org.trestle.feature.muc.admin.RoomsCapability;
 import org.trestle.feature.push.PushCapability;
 import org.trestle.server.TestCluster;
 import org.trestle.server.TestFeatures;
@@ -21,17 +23,17 @@ import org.trestle.xmpp.feature.Feature;
  * {@link TestCluster}.
  */
 public final class TestCapabilities implements TestFeatures {
-    public static final List<Capability> ALL = listed();
+    public static final List<Capability<?>> ALL = listed();
 
     public static final TableCatalog TABLES = Capability.catalogOf(ALL);
 
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
     public TestCapabilities() {
         this(ALL);
     }
 
-    public TestCapabilities(List<Capability> capabilities) {
+    public TestCapabilities(List<Capability<?>> capabilities) {
         this.capabilities = capabilities;
     }
 
@@ -46,11 +48,11 @@ public final class TestCapabilities implements TestFeatures {
     }
 
     /** Reads the node's one list from its source, because this module cannot depend on the assembly. */
-    private static List<Capability> listed() {
+    private static List<Capability<?>> listed() {
         try {
             String source =
                     Files.readString(Repository.file("xmpp-server/src/main/java/org/trestle/node/Capabilities.java"));
-            List<Capability> all = new ArrayList<>();
+            List<Capability<?>> all = new ArrayList<>();
             Matcher entry = Pattern.compile("(\\w+)\\.(DECLARATION|STANDARD|declaration\\()")
                     .matcher(source);
             while (entry.find()) {
@@ -58,8 +60,10 @@ public final class TestCapabilities implements TestFeatures {
                         .matcher(source);
                 if (entry.group(1).equals("DevicesCapability")) {
                     all.add(DevicesCapability.declaration(PushCapability::devices));
+                } else if (entry.group(1).equals("RoomsCapability")) {
+                    all.add(RoomsCapability.declaration(GroupSections::ownAffiliations));
                 } else if (type.find()) {
-                    all.add((Capability) Class.forName(type.group(1))
+                    all.add((Capability<?>) Class.forName(type.group(1))
                             .getField(entry.group(2))
                             .get(null));
                 }

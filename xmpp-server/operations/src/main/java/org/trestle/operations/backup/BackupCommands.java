@@ -13,13 +13,12 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code backup} commands, which save the whole cluster in one encrypted file and restore it. */
-public final class BackupCommands implements Subsystem {
+public final class BackupCommands {
     /** The option that adds the content of the files in an S3 bucket to a backup. */
     public static final String INCLUDE_BUCKET = "--include-bucket";
 
@@ -43,16 +42,6 @@ public final class BackupCommands implements Subsystem {
 
     public BackupCommands(Dependencies dependencies) {
         this.dependencies = dependencies;
-    }
-
-    @Override
-    public String name() {
-        return "backup";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<BackupCommands, ?>> definitions() {

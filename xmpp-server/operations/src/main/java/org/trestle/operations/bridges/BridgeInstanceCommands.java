@@ -37,10 +37,8 @@ import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.RecipientBacklog;
@@ -57,7 +55,7 @@ import org.trestle.xmpp.pool.PoolOutage;
 import org.trestle.xmpp.pool.PoolReport;
 
 /** The commands {@code xmpp callbridge status}, {@code switch} and {@code retire-standby}. */
-public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.Connections {
+public final class BridgeInstanceCommands implements InstanceSwitch.Connections {
     private static final int MAX_FAILOVERS = 5;
     private static final int MAX_UNKNOWN_ADDRESSES = 5;
 
@@ -86,16 +84,6 @@ public final class BridgeInstanceCommands implements Subsystem, InstanceSwitch.C
         this.leases = pools.leases();
         this.timers = timers;
         this.journal = journal;
-    }
-
-    @Override
-    public String name() {
-        return "instances of call bridges";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<BridgeInstanceCommands, ?>> definitions() {

@@ -27,10 +27,8 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.HandoverCensus;
@@ -40,7 +38,7 @@ import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolReport;
 
 /** The commands {@code xmpp callbridge pool}, {@code drain} and {@code undrain}. */
-public final class BridgePoolCommands implements Subsystem {
+public final class BridgePoolCommands {
     private static final String WAIT = "--wait";
     private static final String MOVE = "--move";
     private static final String FORCE = "--force";
@@ -59,16 +57,6 @@ public final class BridgePoolCommands implements Subsystem {
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.pools = Pools.of(cluster, callBridges, timers);
         this.spaceCalls = new LiveCallStore(cluster, timers::now, random);
-    }
-
-    @Override
-    public String name() {
-        return "pools of call bridges";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<BridgePoolCommands, ?>> definitions() {

@@ -53,10 +53,13 @@ public final class ClusterCaCommands {
     private final Cluster cluster;
     private final ClusterCertificates certificates;
     private final ClusterKey clusterKey;
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
     public ClusterCaCommands(
-            Cluster cluster, ClusterCertificates certificates, ClusterKey clusterKey, List<Capability> capabilities) {
+            Cluster cluster,
+            ClusterCertificates certificates,
+            ClusterKey clusterKey,
+            List<Capability<?>> capabilities) {
         this.capabilities = capabilities;
         this.cluster = cluster;
         this.certificates = certificates;

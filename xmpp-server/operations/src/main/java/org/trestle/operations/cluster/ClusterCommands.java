@@ -23,7 +23,6 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.OutputFields;
@@ -124,11 +123,6 @@ public final class ClusterCommands implements Subsystem {
                         Set.of(),
                         "this cluster has two voting nodes: losing either one stops both",
                         "add a third node: \"xmpp cluster invite\" prints the command to run on it"));
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ClusterCommands, ?>> definitions() {

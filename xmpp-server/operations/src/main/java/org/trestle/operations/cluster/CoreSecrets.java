@@ -20,7 +20,8 @@ public final class CoreSecrets {
     static final String CLUSTER_KEY = "cluster-key";
 
     /** This must precede all other secrets, because the holder of a member's old key could read their replacements. */
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<ClusterCertificates> DECLARATION = Capability.builder(ClusterCertificates.class)
+            .install((node, certificates) -> node.hooks().parts().provide(ClusterCertificates.class, certificates))
             .secret(StoredSecret.of(CA, "all members get new keys, and open invitations for nodes end", "cluster")
                     .replacedBy(CoreSecrets::rotateCa))
             .secret(StoredSecret.of(CLUSTER_KEY, "the browser sessions of single sign-on end", ".auth")

@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.AccessGrant;
-import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.base.budget.BackgroundTaskHealth;
@@ -17,7 +16,6 @@ import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.membership.MembershipMetadataTable;
 import org.trestle.cluster.membership.MembershipMetadataTable.Invitation;
@@ -29,14 +27,9 @@ import org.trestle.cluster.task.ClusterTask;
  * nodes knows nothing about accounts, so it cannot check this itself. Thread-safe.
  */
 public final class NodeInvitationCreators {
-    private static final String TABLE = ".node-invitation-creators";
+    static final String TABLE = ".node-invitation-creators";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
-
-    public static final Capability DECLARATION = Capability.builder()
-            .table(TABLE, TableKind.LIVE_STATE)
-            .access((node, jid) -> new NodeInvitationCreators(node).grantsOf(jid), TABLE)
-            .build();
 
     private final NodeContext node;
     private final Tables tables;
@@ -46,7 +39,7 @@ public final class NodeInvitationCreators {
         this.tables = node.cluster().tables();
     }
 
-    public static void install(NodeContext node) {
+    static void install(NodeContext node) {
         Tables tables = node.cluster().tables();
         ClusterTask cleanup = new ClusterTask(
                 node.cluster(),
@@ -79,7 +72,7 @@ public final class NodeInvitationCreators {
         return open().filter(invitation -> creatorOf(invitation.id()) == null).toList();
     }
 
-    private List<AccessGrant> grantsOf(String jid) {
+    List<AccessGrant> grantsOf(String jid) {
         return open().filter(invitation -> {
                     AdministratorCredential creator = creatorOf(invitation.id());
                     return creator != null && creator.name().equals(jid);

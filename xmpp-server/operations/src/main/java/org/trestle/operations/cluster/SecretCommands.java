@@ -31,11 +31,11 @@ public final class SecretCommands {
             .with("advice", OutputSchema.TEXT, StoredSecret::advice);
 
     private final NodeContext node;
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
     private record Report(List<StoredSecret> automatic, List<StoredSecret> manual) {}
 
-    public SecretCommands(NodeContext node, List<Capability> capabilities) {
+    public SecretCommands(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
         this.capabilities = capabilities;
     }
@@ -66,7 +66,7 @@ public final class SecretCommands {
     }
 
     /** Returns the kinds of secrets that the cluster has now, in the order of their declaration. */
-    static List<StoredSecret> present(List<Capability> capabilities, Tables tables) {
+    static List<StoredSecret> present(List<Capability<?>> capabilities, Tables tables) {
         return Stream.concat(
                         capabilities.stream()
                                 .flatMap(capability -> capability.secrets().stream())

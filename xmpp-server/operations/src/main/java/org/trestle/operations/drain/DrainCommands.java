@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
@@ -27,11 +26,6 @@ public final class DrainCommands implements Subsystem {
     @Override
     public String name() {
         return "node";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<DrainCommands, ?>> definitions() {

@@ -19,7 +19,6 @@ import org.trestle.operations.restart.RestartCommand;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -101,11 +100,6 @@ public final class RestartSlotCommands implements Subsystem {
     @Override
     public String name() {
         return "restart slot";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<RestartSlotCommands, ?>> definitions() {

@@ -2,25 +2,15 @@ package org.trestle.operations.drain;
 
 import java.time.Duration;
 import java.util.List;
-import org.trestle.admin.capability.Capability;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that empty a site for maintenance, and that return it to service. They work on any node. */
 public final class SiteDrainCommands implements Subsystem {
-    /** Declares the drains of nodes and of sites. */
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(DrainCommands::definitions)
-            .commands(RestartSlotCommands::definitions)
-            .commands(SiteDrainCommands::definitions)
-            .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
-            .build();
-
     private static final String WAIT = "--wait";
 
     private final SiteDrain drain;
@@ -32,11 +22,6 @@ public final class SiteDrainCommands implements Subsystem {
     @Override
     public String name() {
         return "site drain";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SiteDrainCommands, ?>> definitions() {

@@ -5,17 +5,15 @@ import java.util.List;
 import java.util.Objects;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.PageOptions;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
  * The commands {@code xmpp sessions} and {@code xmpp refusals}, which list the cluster's connections and refused
  * logins.
  */
-public final class SessionCommands implements Subsystem {
+public final class SessionCommands {
     /** The timeout of the commands, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -23,16 +21,6 @@ public final class SessionCommands implements Subsystem {
 
     public SessionCommands(SessionQuery query) {
         this.query = query;
-    }
-
-    @Override
-    public String name() {
-        return "sessions";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SessionCommands, ?>> definitions() {

@@ -27,12 +27,12 @@ import org.trestle.runtime.console.ConsoleCommand;
 final class ChangeDetectors {
 
     private final NodeContext node;
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
     /** Is computed at the first use, because loading the sections would delay the start of the node. */
     private volatile @Nullable Map<String, Set<String>> tablesByCommand;
 
-    ChangeDetectors(NodeContext node, List<Capability> capabilities) {
+    ChangeDetectors(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
         this.capabilities = capabilities;
     }

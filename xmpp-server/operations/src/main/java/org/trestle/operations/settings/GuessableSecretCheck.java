@@ -76,13 +76,13 @@ final class GuessableSecretCheck implements Subsystem {
     }
 
     private final NodeContext node;
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
     private final BackgroundAlarmSource alarmSource;
 
     /** The keys are hashes of the secrets' versions. */
     private final Map<String, Verdict> cache = new ConcurrentHashMap<>();
 
-    GuessableSecretCheck(NodeContext node, List<Capability> capabilities) {
+    GuessableSecretCheck(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
         this.capabilities = capabilities;
         this.alarmSource = new BackgroundAlarmSource(

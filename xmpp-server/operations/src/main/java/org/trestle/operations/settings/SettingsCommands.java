@@ -7,9 +7,7 @@ import java.util.Map;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
-import org.trestle.admin.capability.StoredSecret;
 import org.trestle.base.text.TerminalEscaper;
-import org.trestle.cluster.api.TableKind;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.config.HoconValue;
 import org.trestle.runtime.console.ChangeScope;
@@ -24,17 +22,6 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code settings} commands, with which the settings of a cluster are kept in one file. */
 public final class SettingsCommands {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(SettingsCommands::definitions)
-            // A rollback must not forget which secrets were revoked.
-            .table(AppliedEntry.TABLE, TableKind.DURABLE_STATE)
-            .secret(StoredSecret.of(
-                            "settings-file",
-                            "only hashes are stored, but put the new secrets into the files that it refers to; \"settings diff <file>\" names the outdated ones",
-                            AppliedEntry.TABLE)
-                    .inRows(row -> !AppliedEntry.decode(row).secrets().isEmpty()))
-            .build();
-
     private static final Duration MAX_WAIT_FOR_OTHERS = Duration.ofMinutes(5);
 
     private record Report(
@@ -62,22 +49,14 @@ public final class SettingsCommands {
     }
 
     private final NodeContext node;
-    private final List<Capability> capabilities;
+    private final List<Capability<?>> capabilities;
 
-    private SettingsCommands(NodeContext node, List<Capability> capabilities) {
+    SettingsCommands(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
         this.capabilities = capabilities;
     }
 
-    public static void install(NodeContext node, List<Capability> capabilities) {
-        node.hooks().addCommands(definitions(), new SettingsCommands(node, capabilities));
-        GuessableSecretCheck secrets = new GuessableSecretCheck(node, capabilities);
-        node.hooks().add(secrets);
-        node.hooks().addAlarms(secrets.alarmSource());
-        node.hooks().setChangeDetectors(new ChangeDetectors(node, capabilities)::of);
-    }
-
-    private static List<CommandDefinition<SettingsCommands, ?>> definitions() {
+    static List<CommandDefinition<SettingsCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.readOnly(
                         "settings export",

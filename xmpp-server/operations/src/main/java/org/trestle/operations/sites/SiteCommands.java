@@ -23,7 +23,6 @@ import org.trestle.cluster.api.SiteRecovery.TakeoverPlan;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.DiagnosticFinding;
@@ -63,11 +62,6 @@ public final class SiteCommands implements Subsystem {
     @Override
     public String name() {
         return "sites";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SiteCommands, ?>> definitions() {

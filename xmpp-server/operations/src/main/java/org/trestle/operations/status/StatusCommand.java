@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.capability.NodeHooks;
 import org.trestle.operations.bridges.BridgeInstanceCommands;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
@@ -12,7 +13,6 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.HelpTopic;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code trestle status}. */
@@ -30,12 +30,12 @@ public final class StatusCommand {
         this.alarms = alarms;
     }
 
-    /** Returns the command of a node with these subsystems. */
-    public static StatusCommand of(List<Subsystem> subsystems) {
+    /** Returns the command of a node with these hooks. */
+    static StatusCommand of(NodeHooks hooks) {
         return new StatusCommand(
-                select(subsystems, ClusterCommands.class),
-                select(subsystems, BridgeInstanceCommands.class),
-                select(subsystems, AlarmCommands.class)::list);
+                hooks.executor(ClusterCommands.class),
+                hooks.executor(BridgeInstanceCommands.class),
+                hooks.executor(AlarmCommands.class)::list);
     }
 
     /** Returns the command of a witness, which sees only its own alarms. */
@@ -46,14 +46,6 @@ public final class StatusCommand {
                 request -> alarms.active().stream()
                         .map(alarm -> new ReportedAlarm(alarm, ""))
                         .toList());
-    }
-
-    private static <T> T select(List<Subsystem> subsystems, Class<T> type) {
-        return subsystems.stream()
-                .filter(type::isInstance)
-                .map(type::cast)
-                .findFirst()
-                .orElseThrow();
     }
 
     public static List<CommandDefinition<StatusCommand, ?>> definitions() {

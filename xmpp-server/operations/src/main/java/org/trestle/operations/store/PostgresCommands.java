@@ -17,7 +17,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
@@ -124,11 +123,6 @@ public final class PostgresCommands implements Subsystem {
     public List<ServiceState> services() {
         Status status = status();
         return status.settings() == null ? List.of() : List.of(new ServiceState("PostgreSQL", status.problem()));
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<PostgresCommands, ?>> definitions() {

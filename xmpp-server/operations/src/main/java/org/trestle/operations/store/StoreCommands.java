@@ -13,7 +13,6 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
@@ -57,11 +56,6 @@ public final class StoreCommands implements Subsystem {
     @Override
     public String name() {
         return "store";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<StoreCommands, ?>> definitions() {

@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -51,10 +50,6 @@ final class LogViewCommands {
 
     LogViewCommands(LogBuffer buffer) {
         this.buffer = buffer;
-    }
-
-    List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     static List<CommandDefinition<LogViewCommands, ?>> definitions() {

@@ -1,7 +1,6 @@
 package org.trestle.operations.syslog;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -12,7 +11,6 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -24,7 +22,7 @@ import org.trestle.runtime.settings.LocalSyslogSettings.Server;
 import org.trestle.runtime.settings.LocalSyslogSettings.Transport;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
+/** The {@code syslog} commands, which configure log forwarding. */
 public final class SyslogCommands implements Subsystem {
 
     /**
@@ -76,20 +74,7 @@ public final class SyslogCommands implements Subsystem {
         return "syslog";
     }
 
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        List<ConsoleCommand<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
-        verbs.addAll(new LogViewCommands(syslog.buffer()).verbs());
-        return verbs;
-    }
-
-    public static List<CommandDefinition<?, ?>> definitions() {
-        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(ownDefinitions());
-        definitions.addAll(LogViewCommands.definitions());
-        return definitions;
-    }
-
-    private static List<CommandDefinition<SyslogCommands, ?>> ownDefinitions() {
+    static List<CommandDefinition<SyslogCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.changing(
                         ChangeScope.Fixed.LOCAL_SETTINGS,

@@ -26,23 +26,6 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that show and end everything through which a user has access. They ask each {@link AccessSource}. */
 public final class UserGrantCommands {
-    /** Declares the commands, and the sources of the core. Each capability declares its own. */
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(UserGrantCommands::definitions)
-            .access(
-                    AccountAccess::grantsOf,
-                    "users",
-                    "of-account.standing",
-                    "of-account.other-form",
-                    "of-account.device-passwords",
-                    "of-account.oidc-link",
-                    "of-account.ldap-entry",
-                    "of-account.uploads",
-                    "of-account.guest-bridge",
-                    "of-account.guest-request",
-                    ".page-sessions")
-            .build();
-
     private static final String KEEP_MEMBERSHIPS = "--keep-memberships";
 
     private final NodeContext node;
@@ -52,7 +35,7 @@ public final class UserGrantCommands {
 
     private record Ending(String jid, List<AccessGrant> ended, List<AccessGrant> remaining) {}
 
-    public UserGrantCommands(NodeContext node, List<Capability> capabilities) {
+    public UserGrantCommands(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
         this.sources = capabilities.stream()
                 .flatMap(capability -> capability.accessSources().stream())

@@ -1,7 +1,6 @@
 package org.trestle.operations.web;
 
 import java.util.List;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
@@ -22,11 +21,6 @@ public final class WebServerSubsystem implements Subsystem {
     @Override
     public List<ServiceState> services() {
         return web.services();
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return List.of();
     }
 
     @Override

@@ -73,15 +73,11 @@ public final class AccountSections {
 
     private AccountSections() {}
 
-    public static List<SettingsSection<?>> all() {
-        return List.of(operators(), accounts());
-    }
-
     private static boolean matches(@Nullable ScramKeys keys, String password) {
         return keys != null && KeyDerivation.matchesNow(keys, password);
     }
 
-    private static SettingsSection<?> operators() {
+    static SettingsSection<?> operators() {
         return SettingsSection.named(
                         "operators",
                         SettingType.of("name", OperatorAccountStore::checked),
@@ -144,7 +140,7 @@ public final class AccountSections {
     }
 
     /** An export has no reference to a password, because that belongs to the user. A new account without one gets a random one. */
-    private static SettingsSection<?> accounts() {
+    public static SettingsSection<?> accounts() {
         return SettingsSection.named("accounts", SettingType.of("JID", ACCOUNT.parser()), AccountSections::accountsOf)
                 .inStage(Stage.ACCOUNTS)
                 .storedIn("users", "of-account.oidc-link")

@@ -18,17 +18,15 @@ import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
-public final class CallBridgeCommands implements Subsystem {
+public final class CallBridgeCommands {
     private static final String SECRET_FILE = "--secret-file";
 
     /** A call bridge for display. The secret and the fingerprint are null unless they were requested. */
@@ -67,16 +65,6 @@ public final class CallBridgeCommands implements Subsystem {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = settings;
-    }
-
-    @Override
-    public String name() {
-        return "call bridges";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<CallBridgeCommands, ?>> definitions() {

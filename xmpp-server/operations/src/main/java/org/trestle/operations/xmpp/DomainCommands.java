@@ -15,16 +15,14 @@ import org.trestle.feature.domains.DomainArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
-public final class DomainCommands implements Subsystem {
+public final class DomainCommands {
     private static final OutputFields<HostedDomain> FIELDS = OutputFields.<HostedDomain>of()
             .with("Domain", "domain", OutputSchema.TEXT, HostedDomain::name)
             .with("Key file", "keyFile", OutputSchema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
@@ -59,16 +57,6 @@ public final class DomainCommands implements Subsystem {
         this.settings = settings;
         this.identities = identities;
         this.xmpp = xmpp;
-    }
-
-    @Override
-    public String name() {
-        return "domains";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<DomainCommands, ?>> definitions() {

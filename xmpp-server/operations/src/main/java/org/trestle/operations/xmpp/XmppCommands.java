@@ -21,7 +21,6 @@ import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -116,10 +115,6 @@ public final class XmppCommands {
         this.settings = settings;
         this.identities = identities;
         this.xmpp = xmpp;
-    }
-
-    public List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<XmppCommands, ?>> definitions() {

@@ -34,12 +34,8 @@ public final class XmppSections {
 
     private XmppSections() {}
 
-    public static List<SettingsSection<?>> all() {
+    static List<SettingsSection<?>> policies() {
         return List.of(
-                primaryDomain(),
-                domains(),
-                callBridges(),
-                reach(),
                 SettingsSection.value(
                                 "max-sessions",
                                 SettingType.of(
@@ -66,7 +62,7 @@ public final class XmppSections {
                         .change("xmpp motd add <motd>"));
     }
 
-    private static SettingsSection<?> primaryDomain() {
+    static SettingsSection<?> primaryDomain() {
         return SettingsSection.value("domain", DOMAIN, ClusterWideSetting.DOMAIN::get)
                 .inStage(Stage.DOMAINS)
                 .implies("domains", primary -> List.of(primary.text("domain")))
@@ -81,7 +77,7 @@ public final class XmppSections {
                 .change("xmpp domain <domain>");
     }
 
-    private static SettingsSection<?> domains() {
+    static SettingsSection<?> domains() {
         SettingsSection<Domain> domains = SettingsSection.named(
                 "domains",
                 DOMAIN,
@@ -103,7 +99,7 @@ public final class XmppSections {
                 .withAccess(access -> access.grant("anonymous", false));
     }
 
-    private static SettingsSection<?> callBridges() {
+    public static SettingsSection<?> callBridges() {
         return SettingsSection.named("call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
                 .storedIn("callbridges", "callbridge-grants", "callbridge-handover", "callbridge-pools")
                 .field(
@@ -136,7 +132,7 @@ public final class XmppSections {
                 each -> each.bridge().name());
     }
 
-    private static SettingsSection<?> reach() {
+    static SettingsSection<?> reach() {
         return SettingsSection.named(
                         "reach",
                         SettingType.of("guests or a domain", DomainArguments::canonical),

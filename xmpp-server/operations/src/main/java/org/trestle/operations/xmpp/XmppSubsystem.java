@@ -4,14 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.trestle.admin.certificates.NodeCertificates;
-import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
-import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Membership;
 import org.trestle.runtime.console.CheckResult;
-import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -19,20 +12,14 @@ import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Provides the console commands, health checks and life cycle of this node's XMPP server. */
+/** Provides the health checks and life cycle of this node's XMPP server. */
 public final class XmppSubsystem implements Subsystem {
     private final XmppAdminOperations xmpp;
     private final XmppCommands commands;
 
-    public XmppSubsystem(
-            Cluster cluster,
-            Membership membership,
-            CallBridges callBridges,
-            ClusterWideSettingsStore settings,
-            TlsIdentityArgumentLoader identities,
-            XmppAdminOperations xmpp) {
+    XmppSubsystem(XmppAdminOperations xmpp, XmppCommands commands) {
         this.xmpp = xmpp;
-        this.commands = new XmppCommands(cluster, membership, callBridges, settings, identities, xmpp);
+        this.commands = commands;
     }
 
     @Override
@@ -49,15 +36,6 @@ public final class XmppSubsystem implements Subsystem {
                 new ServiceState(
                         "XMPP", xmpp.status().running() ? null : xmpp.status().statusText()),
                 ServiceState.of("XMPP certificate", xmpp.certificateProblems()));
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return commands.verbs();
-    }
-
-    public static List<CommandDefinition<?, ?>> definitions() {
-        return List.copyOf(XmppCommands.definitions());
     }
 
     private List<CheckResult> checks() {

@@ -6,18 +6,13 @@ import java.util.Set;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
- * A functional part of a node, such as the TURN relay. The node starts its subsystems in order, serves their commands, and
- * stops them in reverse order. All methods may block.
+ * A functional part of a node, such as the TURN relay. The node starts its subsystems in order, and stops them in reverse
+ * order. All methods may block.
  */
 public interface Subsystem extends AutoCloseable {
 
     /** Returns the name used in log messages. */
     String name();
-
-    /** Returns this subsystem's console commands: its static {@link CommandDefinition}s, bound to their handlers. */
-    default List<ConsoleCommand<?>> commands() {
-        return List.of();
-    }
 
     /**
      * Diagnoses the subsystem and its dependencies on demand, and returns what is verified, what has failed and what

@@ -24,7 +24,6 @@ import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.OutputFields;
@@ -104,11 +103,6 @@ public final class BridgeSetupCommands implements Subsystem {
     @Override
     public String name() {
         return "packaged call bridge";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<BridgeSetupCommands, ?>> definitions() {

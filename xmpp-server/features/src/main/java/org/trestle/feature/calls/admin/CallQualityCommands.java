@@ -13,17 +13,15 @@ import org.trestle.feature.calls.quality.ParticipantQuality;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code call quality}, which shows how the live and recent calls went for their participants. */
-public final class CallQualityCommands implements Subsystem {
+public final class CallQualityCommands {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final int DEFAULT_LIMIT = 20;
 
@@ -47,16 +45,6 @@ public final class CallQualityCommands implements Subsystem {
 
     public CallQualityCommands(MeetingSpaceAndCallStores stores) {
         this.stores = stores;
-    }
-
-    @Override
-    public String name() {
-        return "call quality";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<CallQualityCommands, ?>> definitions() {

@@ -34,14 +34,18 @@ import org.trestle.xmpp.policy.DrainingSites;
 
 /** Registers spaces, the calls in them and the join page with the node. */
 public final class CallsCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature(CallsFeature::new)
             .feature(CallQualityFeature::new)
-            .commands(MeetingSpaceCommands::definitions)
-            .commands(JoinPageCommands::definitions)
-            .commands(LiveCallCommands::definitions)
-            .commands(CallQualityCommands::definitions)
-            .commands(BridgeSetupCommands::definitions)
+            .commands(MeetingSpaceCommands::definitions, node -> new MeetingSpaceCommands(stores(node)))
+            .commands(JoinPageCommands::definitions, node -> new JoinPageCommands(stores(node)))
+            .commands(LiveCallCommands::definitions, node -> new LiveCallCommands(stores(node)))
+            .commands(CallQualityCommands::definitions, node -> new CallQualityCommands(stores(node)))
+            .commands(
+                    BridgeSetupCommands::definitions,
+                    (node, parts) -> new BridgeSetupCommands(new BridgeSetupCommands.Parts(
+                            stores(node), node.callBridges(), node.config().data(), parts.nodes())))
+            .install(CallsCapability::install)
             .settings(SpaceSections::all)
             .table("spaces", CONFIGURATION)
             .table("space-addresses", CONFIGURATION)
@@ -93,22 +97,16 @@ public final class CallsCapability {
      * @param nodes lists the nodes for the configuration of a new call bridge
      * @param cleanup deletes the accounts of revoked guests
      */
-    public record Dependencies(
+    public record Parts(
             CallLocator.LocalBridges bridges, BrowserFailoverHosts otherNodes, NodeListQuery nodes, Executor cleanup) {}
 
-    public static void install(NodeContext node, Dependencies uses) {
+    private static void install(NodeContext node, Parts parts) {
         Cluster cluster = node.cluster();
         Timers timers = node.timers();
         MeetingSpaceAndCallStores stores = stores(node);
 
         NodeHooks hooks = node.hooks();
-        hooks.add(new MeetingSpaceCommands(stores));
-        hooks.add(new JoinPageCommands(stores));
-        hooks.add(new LiveCallCommands(stores));
-        hooks.add(new CallQualityCommands(stores));
-        hooks.add(new BridgeSetupCommands(new BridgeSetupCommands.Parts(
-                stores, node.callBridges(), node.config().data(), uses.nodes())));
-        hooks.addRoute(joinRoute(node, uses.bridges(), uses.otherNodes()));
+        hooks.addRoute(joinRoute(node, parts.bridges(), parts.otherNodes()));
         DrainingSites draining = new DrainingSites(cluster);
         hooks.addSiteServices(() -> stores.calls().hosts().available().stream()
                 .map(host -> new SiteService(
@@ -121,7 +119,7 @@ public final class CallsCapability {
         hooks.addAlarms(new MeetingSpaceAlarms(cluster, timers::now, node.random(), node.metrics()));
         hooks.closeWithNode(
                 "cleanup of revoked guests",
-                new RevokedGuestCleaner(cluster, node.accounts(), timers, uses.cleanup(), node.metrics()));
+                new RevokedGuestCleaner(cluster, node.accounts(), timers, parts.cleanup(), node.metrics()));
         hooks.closeWithNode(
                 "cleanup of silent calls", new SilentCallCleaner(cluster, stores.calls(), timers, node.metrics()));
     }

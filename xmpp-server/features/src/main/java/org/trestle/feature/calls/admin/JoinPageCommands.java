@@ -9,16 +9,14 @@ import org.trestle.feature.calls.space.JoinPageImageStore;
 import org.trestle.feature.calls.space.JoinPageImageStore.Description;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code space branding} commands, which put the operator's logo and background on the join page. */
-public final class JoinPageCommands implements Subsystem {
+public final class JoinPageCommands {
     private record Branding(
             @Nullable Description logo, @Nullable Description background) {}
 
@@ -32,16 +30,6 @@ public final class JoinPageCommands implements Subsystem {
     public JoinPageCommands(MeetingSpaceAndCallStores services) {
         this.services = services;
         this.images = new JoinPageImageStore(services.cluster().tables());
-    }
-
-    @Override
-    public String name() {
-        return "join page";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<JoinPageCommands, ?>> definitions() {

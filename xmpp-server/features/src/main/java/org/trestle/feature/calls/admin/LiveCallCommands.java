@@ -13,17 +13,15 @@ import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code call} commands, which show and control the live calls in spaces. */
-public final class LiveCallCommands implements Subsystem {
+public final class LiveCallCommands {
     private record CallView(
             LiveCall call,
             String name,
@@ -78,16 +76,6 @@ public final class LiveCallCommands implements Subsystem {
 
     public LiveCallCommands(MeetingSpaceAndCallStores services) {
         this.services = services;
-    }
-
-    @Override
-    public String name() {
-        return "live calls";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<LiveCallCommands, ?>> definitions() {

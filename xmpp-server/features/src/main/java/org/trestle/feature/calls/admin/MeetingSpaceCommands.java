@@ -22,18 +22,16 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code space} commands, which manage spaces and the guest policy. */
-public final class MeetingSpaceCommands implements Subsystem {
+public final class MeetingSpaceCommands {
     private static final String FIELD_OPTIONS =
             "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--owner-group GROUP] [--uri URI] [--secondary-uri URI] [--guests SWITCH] [--waiting-room SWITCH] [--admit-users SWITCH]";
     private static final String NEW_LINK = "--new-link";
@@ -152,16 +150,6 @@ public final class MeetingSpaceCommands implements Subsystem {
 
     public MeetingSpaceCommands(MeetingSpaceAndCallStores services) {
         this.services = services;
-    }
-
-    @Override
-    public String name() {
-        return "spaces";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<MeetingSpaceCommands, ?>> definitions() {

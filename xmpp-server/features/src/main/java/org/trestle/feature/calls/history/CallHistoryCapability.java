@@ -12,8 +12,12 @@ import org.trestle.feature.calls.admin.CallsCapability;
 
 /** Registers the records of calls and their webhook with the node. */
 public final class CallHistoryCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(CallHistoryCommands::definitions)
+    public static final Capability<BooleanSupplier> DECLARATION = Capability.builder(BooleanSupplier.class)
+            .commands(
+                    CallHistoryCommands::definitions,
+                    node -> new CallHistoryCommands(
+                            CallsCapability.stores(node), node.store(), node.timers(), node.random()))
+            .install(CallHistoryCapability::install)
             .settings(CallHistoryCommands::settings)
             .table(CallWebhook.TABLE, TableKind.CONFIGURATION)
             .table(CallHistoryStore.TOTALS_TABLE, TableKind.LIVE_STATE)
@@ -26,12 +30,9 @@ public final class CallHistoryCapability {
     private CallHistoryCapability() {}
 
     /** @param sends whether this node is the one that posts events to the webhook */
-    public static void install(NodeContext node, BooleanSupplier sends) {
+    private static void install(NodeContext node, BooleanSupplier sends) {
         Cluster cluster = node.cluster();
         NodeHooks hooks = node.hooks();
-        hooks.addCommands(
-                CallHistoryCommands.definitions(),
-                new CallHistoryCommands(CallsCapability.stores(node), node.store(), node.timers(), node.random()));
         hooks.addSecrets(() -> {
             CallWebhook webhook = CallWebhook.of(cluster.tables());
             return webhook == null

@@ -3,17 +3,19 @@ package org.trestle.feature.edge.admin;
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
+import java.util.List;
+import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SiteService;
 import org.trestle.admin.capability.StoredSecret;
-import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
-import org.trestle.admin.dns.DnsResolver;
+import org.trestle.feature.edge.link.LinkState;
 
 /** Registers the administration of the edges with the node. {@link EdgeService} runs the links to them. */
 public final class EdgeCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(EdgeCommands::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(EdgeCommands::definitions, (node, parts) -> new EdgeCommands(parts.commands()))
+            .install(EdgeCapability::install)
             .settings(EdgeCommands::settings)
             // A rollback must not restore an edge that was removed because it was stolen.
             .table("edges", DURABLE_STATE)
@@ -38,12 +40,14 @@ public final class EdgeCapability {
 
     private EdgeCapability() {}
 
-    public static void install(
-            NodeContext node, EdgeService edges, TlsIdentityArgumentLoader identities, DnsResolver resolver) {
-        node.hooks().add(edges.subsystem(identities, resolver));
-        node.hooks().addAlarms(new EdgeAlarms(node.config().node().name(), edges.links()::states));
+    /** @param links supplies the states of this node's links to the edges */
+    public record Parts(EdgeCommands.Parts commands, EdgeDiagnostics diagnostics, Supplier<List<LinkState>> links) {}
+
+    private static void install(NodeContext node, Parts parts) {
+        node.hooks().add(new EdgeProxySubsystem(parts.diagnostics()));
+        node.hooks().addAlarms(new EdgeAlarms(node.config().node().name(), parts.links()));
         node.hooks()
-                .addSiteServices(() -> edges.links().states().stream()
+                .addSiteServices(() -> parts.links().get().stream()
                         .map(link -> new SiteService(
                                 SiteService.Kind.EDGE,
                                 link.edge().name(),

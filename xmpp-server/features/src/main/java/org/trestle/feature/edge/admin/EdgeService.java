@@ -188,8 +188,8 @@ public final class EdgeService implements AutoCloseable {
                 .orElse(null);
     }
 
-    EdgeProxySubsystem subsystem(TlsIdentityArgumentLoader identities, DnsResolver resolver) {
-        return new EdgeProxySubsystem(
+    public EdgeCapability.Parts parts(TlsIdentityArgumentLoader identities, DnsResolver resolver) {
+        return new EdgeCapability.Parts(
                 new EdgeCommands.Parts(
                         cluster,
                         store,
@@ -208,7 +208,8 @@ public final class EdgeService implements AutoCloseable {
                         this::innerNames,
                         this::domains,
                         resolver::addresses,
-                        timers::now)));
+                        timers::now)),
+                links::states);
     }
 
     @Override

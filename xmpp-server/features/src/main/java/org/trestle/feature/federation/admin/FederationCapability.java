@@ -18,9 +18,12 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.dns.DnsResolver;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.federation.Federation;
+import org.trestle.feature.federation.FederationAdminOperations;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.link.OutboundLinks;
+import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.federation.stream.FederationTls;
 import org.trestle.net.SniKeyManager;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -32,8 +35,16 @@ import org.trestle.runtime.ports.ListenAddresses;
 
 /** Registers federation with other XMPP servers with the node. The XMPP server runs the links while it is enabled. */
 public final class FederationCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(FederationSubsystem::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(
+                    FederationCommands::definitions,
+                    (node, parts) -> new FederationCommands(node.cluster(), node.settings(), parts.survey))
+            .commands(
+                    FederationLinkCommands::definitions,
+                    (node, parts) -> new FederationLinkCommands(
+                            new FederationStore(node.cluster().tables()), node.settings(), parts.survey, parts.local))
+            .install((node, parts) -> node.hooks()
+                    .add(new FederationSubsystem(node.cluster(), node.settings(), parts.survey, parts.local)))
             .settings(FederationSections::all)
             .options(FederationCapability::proxies)
             .table("federation", CONFIGURATION)
@@ -52,7 +63,7 @@ public final class FederationCapability {
     }
 
     /**
-     * What federation needs besides the context.
+     * What the links to other servers need besides the context.
      *
      * @param edges connects to an address through an edge
      * @param running supplies the service of this node, or null while XMPP is not running
@@ -66,7 +77,20 @@ public final class FederationCapability {
             Supplier<@Nullable Federation> running,
             Consumer<Function<ListenAddresses, @Nullable FederationSettings>> xmppServer) {}
 
-    public static void install(NodeContext node, Dependencies uses) throws IOException, ConfigurationException {
+    /** The service of this node, and the survey of all nodes, which the commands and the checks share. */
+    public static final class Parts {
+        private final Supplier<@Nullable FederationAdminOperations> local;
+        private final FederationStatusCollector survey;
+
+        /** @param local supplies the service of this node, or null while XMPP is not running */
+        public Parts(Cluster cluster, Supplier<@Nullable FederationAdminOperations> local) {
+            this.local = local;
+            this.survey = new FederationStatusCollector(cluster, local);
+        }
+    }
+
+    /** Connects the XMPP server and the shared port to other servers. */
+    public static Parts connect(NodeContext node, Dependencies uses) throws IOException, ConfigurationException {
         NodeConfig config = node.config();
         FederationTls tls = new FederationTls(uses.keys(), config.tlsProvider());
         FederationNetworkAdapter network = new FederationNetworkAdapter(
@@ -74,9 +98,9 @@ public final class FederationCapability {
         uses.xmppServer().accept(listening -> network.settings(listening, uses.buffers()));
 
         NodeHooks hooks = node.hooks();
-        hooks.add(new FederationSubsystem(node.cluster(), node.settings(), uses.running()::get));
         hooks.parts()
                 .provide(FederationSharedPortProtocol.class, new FederationSharedPortProtocol(tls, uses.running()));
         hooks.closeWithNode("federation lookups", network);
+        return new Parts(node.cluster(), uses.running()::get);
     }
 }

@@ -15,8 +15,6 @@ import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationPolicy;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -24,7 +22,7 @@ import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Provides the console commands and the doctor's findings for federation. The XMPP server runs the service itself. */
+/** Provides the doctor's findings for federation. The XMPP server runs the service itself. */
 public final class FederationSubsystem implements Subsystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_LINK_FINDINGS = 10;
@@ -36,12 +34,15 @@ public final class FederationSubsystem implements Subsystem {
     private final Supplier<@Nullable FederationAdminOperations> local;
 
     /** @param local supplies the service of this node, or null while XMPP is not running */
-    public FederationSubsystem(
-            Cluster cluster, ClusterWideSettingsStore settings, Supplier<@Nullable FederationAdminOperations> local) {
+    FederationSubsystem(
+            Cluster cluster,
+            ClusterWideSettingsStore settings,
+            FederationStatusCollector survey,
+            Supplier<@Nullable FederationAdminOperations> local) {
         this.cluster = cluster;
         this.settings = settings;
         this.store = new FederationStore(cluster.tables());
-        this.survey = new FederationStatusCollector(cluster, local);
+        this.survey = survey;
         this.local = local;
     }
 
@@ -58,21 +59,6 @@ public final class FederationSubsystem implements Subsystem {
                 : List.of(ServiceState.probe(
                         "federation",
                         () -> Await.done(federation.status(), TIMEOUT).portFailure()));
-    }
-
-    public static List<CommandDefinition<?, ?>> definitions() {
-        List<CommandDefinition<?, ?>> all = new ArrayList<>(FederationCommands.definitions());
-        all.addAll(FederationLinkCommands.definitions());
-        return all;
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        List<ConsoleCommand<?>> all = new ArrayList<>(CommandDefinition.bind(
-                FederationCommands.definitions(), new FederationCommands(cluster, settings, survey)));
-        all.addAll(CommandDefinition.bind(
-                FederationLinkCommands.definitions(), new FederationLinkCommands(store, settings, survey, local)));
-        return all;
     }
 
     @Override

@@ -4,7 +4,6 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
-import java.util.Objects;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.StoredSecret;
@@ -32,9 +31,15 @@ import org.trestle.feature.turn.TurnAdminOperations;
 
 /** Registers the rooms, services and tokens of Jitsi Meet with the node. */
 public final class JitsiCapability {
-    public static final Capability DECLARATION = Capability.builder()
+    public static final Capability<TurnAdminOperations> DECLARATION = Capability.builder(TurnAdminOperations.class)
             .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
-            .commands(JitsiCommands::definitions)
+            .commands(
+                    JitsiCommands::definitions,
+                    (node, turn) -> new JitsiCommands(
+                            node.cluster(), node.accounts(), node.callBridges(), node.settings(), turn, node.random()))
+            .commands(TokenCommands::definitions, node -> new TokenCommands(node.cluster()))
+            .commands(MeetingSettingCommands::definitions, node -> new MeetingSettingCommands(node.cluster()))
+            .install(JitsiCapability::install)
             .settings(JitsiSections::all)
             .reservedDomains(JitsiInstallations::reservedDomains)
             .table("jitsi", CONFIGURATION)
@@ -92,13 +97,9 @@ public final class JitsiCapability {
                 breakout);
     }
 
-    public static void install(NodeContext node) {
-        TurnAdminOperations turn = Objects.requireNonNull(node.hooks().parts().find(TurnAdminOperations.class));
+    private static void install(NodeContext node) {
         Cluster cluster = node.cluster();
         Timers timers = node.timers();
-        node.hooks()
-                .add(new JitsiCommands(
-                        cluster, node.accounts(), node.callBridges(), node.settings(), turn, node.random()));
         node.hooks().addAlarms(new JitsiAlarms(cluster, timers::nanos));
         node.hooks().addAlarms(new SharedNicknameAlarms(cluster, timers::nanos));
         node.hooks()

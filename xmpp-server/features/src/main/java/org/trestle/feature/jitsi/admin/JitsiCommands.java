@@ -25,12 +25,10 @@ import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -38,7 +36,7 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  * The {@code xmpp jitsi} commands, which create the domains, MUC services and accounts that Jitsi Meet needs, for the
  * whole cluster.
  */
-public final class JitsiCommands implements Subsystem {
+public final class JitsiCommands {
     /** Selects the domain names that Jitsi's Docker images use. */
     private static final String DOCKER = "--docker";
 
@@ -107,27 +105,7 @@ public final class JitsiCommands implements Subsystem {
         this.random = random;
     }
 
-    @Override
-    public String name() {
-        return "jitsi";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        List<ConsoleCommand<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
-        verbs.addAll(new TokenCommands(cluster).verbs());
-        verbs.addAll(CommandDefinition.bind(MeetingSettingCommands.definitions(), new MeetingSettingCommands(cluster)));
-        return verbs;
-    }
-
-    public static List<CommandDefinition<?, ?>> definitions() {
-        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(ownDefinitions());
-        definitions.addAll(TokenCommands.definitions());
-        definitions.addAll(MeetingSettingCommands.definitions());
-        return definitions;
-    }
-
-    private static List<CommandDefinition<JitsiCommands, ?>> ownDefinitions() {
+    static List<CommandDefinition<JitsiCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.transaction(
                         "xmpp jitsi enable",

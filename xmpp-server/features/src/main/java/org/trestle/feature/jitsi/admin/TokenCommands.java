@@ -19,7 +19,6 @@ import org.trestle.feature.jitsi.token.TokenSettings.KeyType;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.shell.ConsoleException;
@@ -40,10 +39,6 @@ final class TokenCommands {
 
     TokenCommands(Cluster cluster) {
         this.cluster = cluster;
-    }
-
-    List<ConsoleCommand<?>> verbs() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     static List<CommandDefinition<TokenCommands, ?>> definitions() {

@@ -9,18 +9,16 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp pubsub} commands. */
-public final class PubSubCommands implements Subsystem {
+public final class PubSubCommands {
 
     private static final OutputFields<NodeSummary> NODE = OutputFields.<NodeSummary>of()
             .with("Node", "node", OutputSchema.TEXT, NodeSummary::name)
@@ -40,16 +38,6 @@ public final class PubSubCommands implements Subsystem {
     public PubSubCommands(Cluster cluster, PubSubAdministration administration) {
         this.cluster = cluster;
         this.administration = administration;
-    }
-
-    @Override
-    public String name() {
-        return "pubsub";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<PubSubCommands, ?>> definitions() {

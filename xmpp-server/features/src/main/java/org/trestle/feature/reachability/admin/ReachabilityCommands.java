@@ -32,7 +32,6 @@ import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -101,11 +100,6 @@ public final class ReachabilityCommands implements Subsystem {
     @Override
     public Set<HealthCheckCategory> diagnosedFunctions() {
         return Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.MEDIA);
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ReachabilityCommands, ?>> definitions() {

@@ -28,7 +28,6 @@ import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.config.NodeConfig;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.Certificates;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
@@ -110,7 +109,7 @@ public final class FakeReachability {
         }
     }
 
-    public Subsystem subsystem() {
+    public ReachabilityCommands subsystem() {
         return new ReachabilityCommands(
                 store, new ReachabilityCommands.Dependencies(lifetime -> null, () -> false, edges, new SecureRandom()));
     }

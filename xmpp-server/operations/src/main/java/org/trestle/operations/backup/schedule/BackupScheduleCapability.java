@@ -14,8 +14,11 @@ import org.trestle.operations.backup.BackupCreator;
 
 /** Registers scheduled backups with the node. */
 public final class BackupScheduleCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(BackupScheduleCommands::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(
+                    BackupScheduleCommands::definitions,
+                    (node, parts) -> new BackupScheduleCommands(parts.scheduler(), parts.queries()))
+            .install(BackupScheduleCapability::install)
             .settings(BackupScheduleSections::all)
             // The schedule is not backed up, because a restored cluster must not delete the original one's backups.
             .table("backup-schedule", LIVE_STATE)
@@ -35,10 +38,11 @@ public final class BackupScheduleCapability {
     private BackupScheduleCapability() {}
 
     /** @param queries runs the blocking requests of other nodes */
-    public static void install(NodeContext node, BackupCreator creator, Executor queries) {
-        Cluster cluster = node.cluster();
-        BackupScheduler scheduler = new BackupScheduler(new BackupScheduler.Dependencies(
-                cluster,
+    public record Parts(BackupScheduler scheduler, Executor queries) {}
+
+    public static BackupScheduler scheduler(NodeContext node, BackupCreator creator) {
+        return new BackupScheduler(new BackupScheduler.Dependencies(
+                node.cluster(),
                 node.config().node().name(),
                 node.config().data(),
                 creator,
@@ -46,9 +50,11 @@ public final class BackupScheduleCapability {
                 node.timers(),
                 BoundedExecutors.create("scheduled-backup", 1, 1),
                 node.metrics()));
+    }
 
+    private static void install(NodeContext node) {
+        Cluster cluster = node.cluster();
         NodeHooks hooks = node.hooks();
-        hooks.add(new BackupScheduleCommands(scheduler, queries));
         hooks.addAlarms(new BackupAgeAlarm(cluster.tables(), node.timers()::now));
         hooks.addSecrets(new BackupScheduleStore(cluster.tables())::secrets);
     }

@@ -26,7 +26,6 @@ import org.trestle.operations.backup.schedule.BackupScheduleStore.State;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
@@ -124,11 +123,6 @@ public final class BackupScheduleCommands implements Subsystem {
     @Override
     public String name() {
         return "scheduled backups";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<BackupScheduleCommands, ?>> definitions() {

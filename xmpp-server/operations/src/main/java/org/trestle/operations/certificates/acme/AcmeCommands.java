@@ -4,14 +4,12 @@ import java.util.List;
 import org.trestle.operations.certificates.acme.AcmeAdminOperations.AcmeStatus;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code pki acme} commands. */
-public final class AcmeCommands implements Subsystem {
+public final class AcmeCommands {
     private static final OutputFields<AcmeStatus> STATUS = OutputFields.<AcmeStatus>of()
             .with("Enabled", "enabled", OutputSchema.FLAG, AcmeStatus::enabled)
             .with("Directory", "directory", OutputSchema.TEXT, AcmeStatus::directory)
@@ -26,16 +24,6 @@ public final class AcmeCommands implements Subsystem {
 
     public AcmeCommands(AcmeAdminOperations acme) {
         this.acme = acme;
-    }
-
-    @Override
-    public String name() {
-        return "ACME";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<AcmeCommands, ?>> definitions() {

@@ -11,16 +11,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
-public final class CertificateUsageCommands implements Subsystem {
+public final class CertificateUsageCommands {
     private static final String RPC = "pki.usage";
     /** The timeout of the command, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -106,16 +104,6 @@ public final class CertificateUsageCommands implements Subsystem {
                                         .map(CertificateUse::row)
                                         .toList(),
                                 executor));
-    }
-
-    @Override
-    public String name() {
-        return "certificate usage";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<CertificateUsageCommands, ?>> definitions() {

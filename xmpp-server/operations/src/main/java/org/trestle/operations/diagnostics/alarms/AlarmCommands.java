@@ -9,7 +9,6 @@ import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -75,11 +74,6 @@ public final class AlarmCommands implements Subsystem {
     @Override
     public String name() {
         return "alarms";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<AlarmCommands, ?>> definitions() {

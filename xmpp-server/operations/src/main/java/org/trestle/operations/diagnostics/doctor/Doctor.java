@@ -19,7 +19,6 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -67,11 +66,6 @@ public final class Doctor implements Subsystem {
     @Override
     public String name() {
         return "doctor";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<Doctor, ?>> definitions() {

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.List;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
@@ -31,11 +30,6 @@ public final class JournalCommands implements Subsystem {
     @Override
     public String name() {
         return "journal";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<JournalCommands, ?>> definitions() {

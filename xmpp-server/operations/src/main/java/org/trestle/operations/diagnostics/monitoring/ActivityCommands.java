@@ -5,7 +5,6 @@ import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
@@ -27,11 +26,6 @@ public final class ActivityCommands implements Subsystem {
     @Override
     public String name() {
         return "watch";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ActivityCommands, ?>> definitions() {

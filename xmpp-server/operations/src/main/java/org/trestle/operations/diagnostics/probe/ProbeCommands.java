@@ -13,7 +13,6 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -73,11 +72,6 @@ public final class ProbeCommands implements Subsystem {
     @Override
     public String name() {
         return "probe";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ProbeCommands, ?>> definitions() {

@@ -84,11 +84,6 @@ public final class SupportCommands implements Subsystem {
         return "support";
     }
 
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
-    }
-
     public static List<CommandDefinition<SupportCommands, ?>> definitions() {
         return List.of(CommandDefinition.change(
                 "support bundle",

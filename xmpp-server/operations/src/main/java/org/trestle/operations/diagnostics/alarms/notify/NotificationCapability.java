@@ -10,29 +10,32 @@ import org.trestle.runtime.config.ConfigurationException;
 
 /** Registers the notifications about alarms, by mail and webhook, with the node. */
 public final class NotificationCapability {
-    public static final Capability DECLARATION = Capability.builder()
-            .commands(NotificationCommands::definitions)
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(NotificationCommands::definitions, (node, parts) -> new NotificationCommands(parts.notifier()))
+            .install((node, parts) -> node.hooks().addSecrets(parts::secrets))
             .options(NotificationConfig.REFERENCE, NotificationConfig::read)
             .table("alarms-told", LIVE_STATE)
             .build();
 
     private NotificationCapability() {}
 
-    public static void install(NodeContext node, AlarmTracker alarms) throws ConfigurationException {
+    /** @param secrets the values of options that support bundles must not contain */
+    public record Parts(AlarmNotifier notifier, List<String> secrets) {}
+
+    public static Parts parts(NodeContext node, AlarmTracker alarms) throws ConfigurationException {
         NotificationConfig config = NotificationConfig.read(node.options());
-        node.hooks()
-                .add(new NotificationCommands(new AlarmNotifier(
-                        config,
-                        node.config().node().name(),
-                        node.config().data(),
-                        node.cluster(),
-                        alarms,
-                        node.timers(),
-                        node.metrics())));
+        AlarmNotifier notifier = new AlarmNotifier(
+                config,
+                node.config().node().name(),
+                node.config().data(),
+                node.cluster(),
+                alarms,
+                node.timers(),
+                node.metrics());
+
+        // The URL of a webhook grants access by itself.
         NotificationConfig.Webhook webhook = config.webhook();
-        if (webhook != null) {
-            // The URL of a webhook grants access by itself.
-            node.hooks().addSecrets(() -> List.of(webhook.url().toString()));
-        }
+        return new Parts(
+                notifier, webhook == null ? List.of() : List.of(webhook.url().toString()));
     }
 }

@@ -5,7 +5,6 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.alarms.notify.AlarmNotifier.TestResult;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
@@ -37,11 +36,6 @@ public final class NotificationCommands implements Subsystem {
     @Override
     public String name() {
         return "alarms out";
-    }
-
-    @Override
-    public List<ConsoleCommand<?>> commands() {
-        return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<NotificationCommands, ?>> definitions() {

@@ -1,0 +1,13 @@
+package org.trestle.admin.ssh;
+
+import org.trestle.admin.capability.Capability;
+
+/** Declares the operators' access over SSH. The listener starts with the other interfaces, after all commands exist. */
+public final class SshCapability {
+    public static final Capability<SshCommands.Dependencies> DECLARATION = Capability.builder(
+                    SshCommands.Dependencies.class)
+            .commands(SshCommands::definitions, (node, parts) -> new SshCommands(parts))
+            .build();
+
+    private SshCapability() {}
+}

@@ -1,0 +1,14 @@
+package org.trestle.feature.apiv1;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Declares the settings of {@code /api/v1}, whose route belongs to the web server. */
+public final class ApiV1Capability {
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
+            .commands(ApiV1Commands::definitions, node -> new ApiV1Commands(node.cluster()))
+            .settings(ApiV1Commands::settings)
+            .build();
+
+    private ApiV1Capability() {}
+}

@@ -1,0 +1,25 @@
+package org.trestle.operations.diagnostics.monitoring;
+
+import java.time.Duration;
+import org.trestle.admin.capability.Capability;
+import org.trestle.operations.diagnostics.journal.Journal;
+import org.trestle.operations.diagnostics.journal.JournalCommands;
+import org.trestle.operations.sessions.SessionCommands;
+import org.trestle.operations.sessions.SessionQuery;
+
+/** Declares the commands that show what the nodes do: their sessions, their load and the journal of the cluster. */
+public final class MonitoringCapability {
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(SessionCommands::definitions, (node, parts) -> new SessionCommands(parts.sessions()))
+            .commands(
+                    ActivityCommands::definitions,
+                    (node, parts) -> new ActivityCommands(parts.activity(), node.accounts()))
+            .commands(
+                    JournalCommands::definitions, (node, parts) -> new JournalCommands(parts.journal(), parts.lease()))
+            .build();
+
+    private MonitoringCapability() {}
+
+    /** @param lease the duration of a node's lease */
+    public record Parts(SessionQuery sessions, ActivityMonitor activity, Journal journal, Duration lease) {}
+}

@@ -1,0 +1,49 @@
+package org.trestle.operations.drain;
+
+import java.util.function.BooleanSupplier;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.feature.edge.admin.EdgeAdminOperations;
+
+/** Declares the drains of nodes and of sites, and the restart slot. */
+public final class DrainCapability {
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(DrainCommands::definitions, (node, parts) -> new DrainCommands(parts.drain()))
+            .commands(RestartSlotCommands::definitions, DrainCapability::restartSlot)
+            .commands(SiteDrainCommands::definitions, (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
+            .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
+            .build();
+
+    private DrainCapability() {}
+
+    /** @param isStoreComplete whether this node's copy of the store is complete */
+    public record Parts(
+            NodeDrain drain,
+            RestartMonitor restarts,
+            RestartSlotCommands.StartCheck startCheck,
+            BooleanSupplier isStoreComplete,
+            EdgeAdminOperations edges) {}
+
+    private static RestartSlotCommands restartSlot(NodeContext node, Parts parts) {
+        return new RestartSlotCommands(
+                node.cluster(),
+                node.timers(),
+                parts.restarts(),
+                parts.startCheck(),
+                () -> parts.drain().hasResumedStandbyRole()
+                        && parts.isStoreComplete().getAsBoolean(),
+                node.hooks()::subsystems);
+    }
+
+    private static SiteDrain siteDrain(NodeContext node, Parts parts) {
+        return new SiteDrain(new SiteDrain.Dependencies(
+                node.cluster(),
+                parts.drain(),
+                node.hooks(),
+                parts.edges(),
+                CallsCapability.stores(node).calls(),
+                node.timers(),
+                node.metrics()));
+    }
+}

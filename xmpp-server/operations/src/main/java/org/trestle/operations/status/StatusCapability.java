@@ -1,0 +1,13 @@
+package org.trestle.operations.status;
+
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Declares {@code trestle status}, which combines the commands of the cluster, the call bridges and the alarms. */
+public final class StatusCapability {
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
+            .commands(StatusCommand::definitions, node -> StatusCommand.of(node.hooks()))
+            .build();
+
+    private StatusCapability() {}
+}

@@ -1,0 +1,39 @@
+package org.trestle.operations.users;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.feature.devices.UserAccessCommands;
+import org.trestle.operations.xmpp.AccountSections;
+import org.trestle.operations.xmpp.AdminCommands;
+import org.trestle.operations.xmpp.UserCommands;
+import org.trestle.runtime.console.DataLossGuard;
+
+/** Declares the accounts of users and guests, and their logins. */
+public final class AccountsCapability {
+    public static final Capability<DataLossGuard.OwnerEstimator> DECLARATION = Capability.builder(
+                    DataLossGuard.OwnerEstimator.class)
+            .commands(
+                    UserCommands::definitions,
+                    (node, storedData) ->
+                            new UserCommands(node.cluster(), node.accounts(), node.settings(), storedData))
+            .commands(UserSearchCommands::definitions, node -> new UserSearchCommands(node.cluster(), node.accounts()))
+            .commands(UserAccessCommands::definitions, node -> new UserAccessCommands(node.cluster(), node.accounts()))
+            .commands(UserGrantCommands::definitions, node -> new UserGrantCommands(node, node.capabilities()))
+            .commands(AdminCommands::definitions, node -> new AdminCommands(node.cluster(), node.accounts()))
+            .settings(() -> List.of(AccountSections.accounts()))
+            .access(
+                    AccountAccess::grantsOf,
+                    "users",
+                    "of-account.standing",
+                    "of-account.other-form",
+                    "of-account.device-passwords",
+                    "of-account.oidc-link",
+                    "of-account.ldap-entry",
+                    "of-account.uploads",
+                    "of-account.guest-bridge",
+                    "of-account.guest-request",
+                    ".page-sessions")
+            .build();
+
+    private AccountsCapability() {}
+}

@@ -1,0 +1,18 @@
+package org.trestle.operations.xmpp;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
+
+/** Declares anonymous logins, and the addresses that anonymous users and guests may reach. */
+public final class AnonymousCapability {
+    public static final Capability<NodeContext> DECLARATION = Capability.builder()
+            .commands(
+                    AnonymousLoginCommands::definitions,
+                    node -> new AnonymousLoginCommands(node.cluster(), node.settings()))
+            .commands(ReachCommands::definitions, node -> new ReachCommands(node.cluster(), node.settings()))
+            .settings(() -> List.of(XmppSections.reach()))
+            .build();
+
+    private AnonymousCapability() {}
+}

@@ -1,0 +1,20 @@
+package org.trestle.operations.xmpp;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+
+/** Declares the domains that the cluster serves. */
+public final class DomainCapability {
+    public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .commands(
+                    DomainCommands::definitions,
+                    (node, parts) -> new DomainCommands(
+                            node.cluster(), node.callBridges(), node.settings(), parts.identities(), parts.xmpp()))
+            .settings(() -> List.of(XmppSections.primaryDomain(), XmppSections.domains()))
+            .build();
+
+    private DomainCapability() {}
+
+    public record Parts(XmppAdminOperations xmpp, TlsIdentityArgumentLoader identities) {}
+}

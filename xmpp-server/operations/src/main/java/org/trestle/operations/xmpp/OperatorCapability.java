@@ -1,0 +1,18 @@
+package org.trestle.operations.xmpp;
+
+import java.util.List;
+import org.trestle.admin.capability.Capability;
+import org.trestle.auth.accounts.OperatorAccountStore;
+
+/** Declares the accounts for the web console, the HTTP API and SSH. */
+public final class OperatorCapability {
+    public static final Capability<OperatorAccountStore> DECLARATION = Capability.builder(OperatorAccountStore.class)
+            .commands(
+                    OperatorCommands::definitions,
+                    (node, operators) ->
+                            new OperatorCommands(node.cluster(), operators, node.accounts(), node.settings()))
+            .settings(() -> List.of(AccountSections.operators()))
+            .build();
+
+    private OperatorCapability() {}
+}
