@@ -2,7 +2,6 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +20,6 @@ import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.push.PushCapability;
-import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -58,7 +55,6 @@ final class CapabilitiesTest {
         assertEquals(
                 TableKind.DURABLE_STATE,
                 Capability.catalogOf(Capabilities.declarations()).kindOf("of-account.push"));
-        assertTrue(new MetricDescriptions(Map.of()).all().keySet().stream().noneMatch(name -> name.contains(".push.")));
     }
 
     @Test

@@ -15,6 +15,11 @@ public final class ArchiveCapability {
                     node -> new ArchiveEnableDisableCommands(node.cluster(), node.settings()))
             .settings(ArchiveEnableDisableCommands::settings)
             .table("of-account.archive-preferences", CONFIGURATION)
+            .metric("xmpp.archive.messages", "Messages that this node has committed to the archives of accounts.")
+            .metric("xmpp.archive.queries", "Queries of the archives of accounts.")
+            .metric(
+                    "xmpp.archive.refused",
+                    "Messages that were returned to their senders because they could not be archived.")
             .build();
 
     private ArchiveCapability() {}

@@ -17,6 +17,12 @@ public final class RosterCapability {
             .table("of-account.shared-contacts", CONFIGURATION)
             .table("of-account.rosters", CONFIGURATION)
             .access(ContactAccess::grantsOf, "of-account.rosters")
+            .metric("xmpp.roster.changes", "Roster changes committed.")
+            .metric("xmpp.roster.conflicts", "Roster changes retried because of a concurrent change.")
+            .metric("xmpp.roster.failures", "Roster changes that the cluster could not commit.")
+            .metric("xmpp.roster.pushes", "Roster pushes sent.")
+            .metric("xmpp.roster.refused", "Roster changes refused, by `limit`.")
+            .metric("xmpp.roster.unreadable", "Stored rosters that could not be decoded.")
             .build();
 
     private RosterCapability() {}

@@ -50,6 +50,14 @@ public final class XmppFeatureCatalog {
             .table("of-account.last-seen", DURABLE_STATE)
             .table("of-account.offline", DURABLE_STATE)
             .table("of-account.offline-taker", LIVE_STATE)
+            .metric("xmpp.commands.refused", "Ad-hoc commands refused because too many are in progress.")
+            .metric("xmpp.csi.saved", "Stanzas not sent to inactive clients (XEP-0352).")
+            .metric("xmpp.last.dropped", "Last-activity updates dropped because too many were waiting to be committed.")
+            .metric("xmpp.offline.bytes", "Bytes of stored offline messages.")
+            .metric("xmpp.offline.delivered", "Offline messages delivered.")
+            .metric("xmpp.offline.messages", "Stored offline messages.")
+            .metric("xmpp.offline.refused", "Messages that could not be stored for an offline user.")
+            .metric("xmpp.offline.stored", "Messages stored for offline users.")
             .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS))
             .build();
 

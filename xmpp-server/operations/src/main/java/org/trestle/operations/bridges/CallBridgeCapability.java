@@ -21,6 +21,7 @@ public final class CallBridgeCapability {
                     node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))
             .helpAfter("xmpp multi_domain")
             .settings(() -> List.of(XmppSections.callBridges()))
+            .metric("xmpp.components", "Component connections on this node.")
             .build();
 
     private CallBridgeCapability() {}

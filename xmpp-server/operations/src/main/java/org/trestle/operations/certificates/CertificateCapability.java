@@ -21,6 +21,9 @@ public final class CertificateCapability {
                     (node, parts) -> new CertificateUsageCommands(
                             new ClusterQuery(node.cluster()), parts.uses(), parts.queries()))
             .commands(AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
+            .metric(
+                    "certificate.expiry.timestamp.seconds",
+                    "Unix time at which a certificate expires, by `use` (node, turn or domain) and `domain`.")
             .build();
 
     private CertificateCapability() {}

@@ -34,6 +34,51 @@ public final class ClusterCapability {
             .install(NodeInvitationCreators::install)
             .table(NodeInvitationCreators.TABLE, LIVE_STATE)
             .access((node, jid) -> new NodeInvitationCreators(node).grantsOf(jid), NodeInvitationCreators.TABLE)
+            .metric("cluster.bus.received", "Frames received from other nodes.")
+            .metric("cluster.bus.repeated", "Duplicate frames from other nodes that were discarded.")
+            .metric(
+                    "cluster.bus.returned",
+                    "Unacknowledged frames returned to the router because their destination was lost.")
+            .metric("cluster.bus.sent", "Frames sent to other nodes.")
+            .metric("cluster.bus.stale", "Frames discarded because they belong to an epoch that has ended.")
+            .metric("cluster.bus.unreachable", "Frames that could not be sent to another node.")
+            .metric(
+                    "cluster.commit.duration",
+                    "Time from the submission of a change on this node until it was applied here or failed.")
+            .metric("cluster.flush.duration", "Time that this node's disk took for a flush of the Raft log.")
+            .metric("cluster.commit.index", "Highest index of the Raft log that this node knows to be committed.")
+            .metric(
+                    "cluster.failure.tolerance",
+                    "Further voters that may fail without loss of quorum; negative if quorum is lost.")
+            .metric("cluster.feature.level", "Feature level that the cluster has reached.")
+            .metric("cluster.has.leader", "1 if this node knows a leader, otherwise 0.")
+            .metric(
+                    "cluster.has.quorum",
+                    "1 while this node holds a lease from a quorum; 0 while it is fenced or starting.")
+            .metric("cluster.is.leader", "1 if this node is the leader, otherwise 0.")
+            .metric(
+                    "cluster.member.up",
+                    "1 if this node has heard from a member within the lease, otherwise 0, by `member` and `id`.")
+            .metric("cluster.state.bytes", "Estimated memory use of the replicated state.")
+            .metric(
+                    "cluster.state.limit",
+                    "Limit of the replicated state in bytes, set by the member with the smallest heap; 0 while it is unknown.")
+            .metric("cluster.term", "Raft term, which rises with every election.")
+            .metric("cluster.transport.guests", "Requests from joining nodes, by `outcome`.")
+            .metric("cluster.transport.links", "Open connections to other nodes.")
+            .metric(
+                    "cluster.transport.rejected",
+                    "Connections to the cluster port that were closed because of the other side's identity or behavior, by `reason`.")
+            .metric("cluster.transport.requests", "Requests sent to other nodes.")
+            .metric("cluster.transport.requests.failed", "Requests to other nodes that failed, by `kind`.")
+            .metric("cluster.transport.sent.bytes", "Bytes sent to other nodes.")
+            .metric("cluster.transport.tells", "One-way messages sent to other nodes.")
+            .metric("cluster.transport.tells.dropped", "One-way messages that could not be sent, by `reason`.")
+            .metric("cluster.transport.told", "One-way messages received from other nodes.")
+            .metric("cluster.voters", "Voting members of the cluster.")
+            .metric(
+                    "cluster.voters.up",
+                    "Voting members that this node has heard from within the lease, including itself.")
             .build();
 
     private ClusterCapability() {}

@@ -16,6 +16,22 @@ public final class StoreCapability {
                     .addSecrets(() -> PostgresSettings.secrets(node.cluster().tables())))
             .settings(() -> Stream.concat(StoreCommands.settings().stream(), PostgresCommands.settings().stream())
                     .toList())
+            .metric("store.complete", "1 if this node's copy of the store is complete, otherwise 0.")
+            .metric("store.free.bytes", "Free space of the file system that holds the store.")
+            .metric("store.missing", "Operations that this node's store has missed and must copy from another node.")
+            .metric("store.operations", "Operations that the Raft log has passed to this node's store.")
+            .metric(
+                    "store.postgres.backlog",
+                    "Writes that PostgreSQL lacked when this node last looked. The value of the leader is current.")
+            .metric("store.postgres.queries", "Archive queries that PostgreSQL has answered.")
+            .metric("store.queued.bytes", "Operations that wait to be written to this node's store.")
+            .metric("store.reads", "Duration of archive queries and reads of keyed records.")
+            .metric(
+                    "store.reads.forwarded",
+                    "Reads that were sent to another node because this node's store could not answer them.")
+            .metric("store.refused", "Writes that the store refused, by `reason` (quota or full).")
+            .metric("store.scrubs", "Background verifications of this node's store that have finished.")
+            .metric("store.used.bytes", "Size of the data in this node's store.")
             .build();
 
     private StoreCapability() {}

@@ -9,6 +9,10 @@ public final class SyslogCapability {
             .commands(LogViewCommands::definitions, (node, syslog) -> new LogViewCommands(syslog.buffer()))
             .install((node, syslog) -> node.hooks().addAlarms(syslog))
             .alarm(Syslog.SYSLOG_UNAVAILABLE, "A configured syslog server cannot be reached.")
+            .metric(
+                    "log.dropped",
+                    "Log lines dropped because standard output, a log file or a syslog server was blocked or too slow.")
+            .metric("log.suppressed", "Log lines suppressed by the rate limit.")
             .build();
 
     private SyslogCapability() {}

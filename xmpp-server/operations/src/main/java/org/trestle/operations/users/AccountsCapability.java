@@ -33,6 +33,14 @@ public final class AccountsCapability {
                     "of-account.guest-bridge",
                     "of-account.guest-request",
                     ".page-sessions")
+            .metric("xmpp.guests", "Guest accounts in the cluster.")
+            .metric("xmpp.guests.removed", "Guest accounts removed at their expiry time.")
+            .metric("xmpp.login.busy", "Logins refused because the queue for password hashing was full.")
+            .metric(
+                    "xmpp.login.duration",
+                    "Time from the start of a successful login or resumption until the client had its session, including the wait for admission.")
+            .metric("xmpp.login.forgotten", "Counts of failed logins evicted because their table was full.")
+            .metric("xmpp.login.refused", "Logins refused by a rate limit, by `limit`.")
             .build();
 
     private AccountsCapability() {}

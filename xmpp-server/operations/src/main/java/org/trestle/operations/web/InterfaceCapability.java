@@ -8,6 +8,12 @@ import org.trestle.runtime.console.Subsystem;
 public final class InterfaceCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .install((node, parts) -> parts.listeners().forEach(node.hooks()::add))
+            .metric("shared.connections", "Connections to the shared port, by `event`.")
+            .metric("shared.undecided", "Connections to the shared port whose protocol has not been detected yet.")
+            .metric("web.connections", "Open HTTP connections.")
+            .metric("web.contents", "Bytes of large HTTP request bodies held in memory.")
+            .metric("web.events", "Events of the HTTP server, by `event`.")
+            .metric("web.unanswered", "HTTP requests that have not been answered yet.")
             .build();
 
     private InterfaceCapability() {}

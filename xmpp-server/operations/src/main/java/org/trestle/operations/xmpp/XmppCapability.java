@@ -19,6 +19,52 @@ public final class XmppCapability {
             .install((node, parts) -> node.hooks()
                     .add(new XmppSubsystem(parts.xmpp(), node.hooks().executor(XmppCommands.class))))
             .settings(XmppSections::policies)
+            .metric("xmpp.bind.refused", "Resource bindings refused.")
+            .metric("xmpp.endpoint.closed", "Sessions and component connections that the node closed, by `why`.")
+            .metric("xmpp.endpoint.full", "Stanzas refused because the recipient's queue was full.")
+            .metric("xmpp.endpoint.late", "Deliveries that arrived after the recipient's event loop had shut down.")
+            .metric(
+                    "xmpp.endpoint.omitted",
+                    "Room stanzas from anonymous occupants that were omitted because the recipient's queue was long.")
+            .metric("xmpp.endpoint.slow", "Times that a recipient stopped keeping up with its output.")
+            .metric(
+                    "xmpp.overload.active",
+                    "1 while the node keeps slowing down senders, and otherwise 0. It then has the alarm `overloaded` or `hostStarved`.")
+            .metric(
+                    "xmpp.overload.pauses",
+                    "Times that a sender was paused because too many stanzas awaited their commits.")
+            .metric("xmpp.overload.senders", "Senders that are paused because too many stanzas await their commits.")
+            .metric(
+                    "xmpp.overload.window",
+                    "Small stanzas that may await their commits before senders are paused. It follows the duration of commits.")
+            .metric(
+                    "xmpp.presence.announced",
+                    "Unavailable presence generated for sessions that ended without sending it.")
+            .metric(
+                    "xmpp.presence.untracked",
+                    "Presence delivered without tracking because the recipient's limit was reached.")
+            .metric("xmpp.ready", "1 while this node accepts clients, as `/health/ready` reports it, otherwise 0.")
+            .metric("xmpp.resumption", "Events of stream resumption (XEP-0198), by `event`.")
+            .metric("xmpp.route", "Stanzas routed, by `outcome`.")
+            .metric("xmpp.route.bounced", "Stanzas returned to their sender with an error, by `condition`.")
+            .metric(
+                    "xmpp.route.component-away",
+                    "Stanzas returned because a disconnected component did not reconnect in time.")
+            .metric("xmpp.route.dropped", "Stanzas discarded without an error, by `why`.")
+            .metric("xmpp.sessions", "Client sessions on this node.")
+            .metric("xmpp.sessions.guests", "Sessions of guest accounts and anonymous users on this node.")
+            .metric("xmpp.sessions.refused", "Sessions refused by a limit per address, by `limit`.")
+            .metric(
+                    "xmpp.sessions.replicas",
+                    "Replicas that this node holds for resumable sessions. A replica that is no longer needed is removed within 30 s.")
+            .metric("xmpp.source.held", "Times that a sender was paused because a recipient was slow.")
+            .metric(
+                    "xmpp.source.hold-expired",
+                    "Times that a paused sender was resumed although the recipient was still slow.")
+            .metric(
+                    "xmpp.source.not-held",
+                    "Times that a sender was not paused because it had already been paused for the maximum time.")
+            .metric("xmpp.stream", "Events on XMPP streams, by `kind`, `port` and `event`.")
             .build();
 
     private XmppCapability() {}

@@ -25,6 +25,10 @@ public final class PubSubCapability {
             .table("of-account.avatar", DURABLE_STATE)
             .table("of-account.pubsub-remote", LIVE_STATE)
             .access(PubSubAccess::grantsOf, "of-account.pubsub-members")
+            .metric(
+                    "xmpp.pubsub.notifications",
+                    "Event notifications of PEP and of the publish-subscribe service that were sent.")
+            .metric("xmpp.pubsub.requests", "PEP, publish-subscribe, vCard and private XML requests, by `outcome`.")
             .limits(() -> List.of(PubSubScheduler.PUBSUB_REQUESTS))
             .build();
 
