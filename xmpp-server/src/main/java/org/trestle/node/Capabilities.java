@@ -266,12 +266,6 @@ public final class Capabilities {
         return Limit.select(LimitedResource.class, limits());
     }
 
-    static List<Capability.AlarmType> alarms() {
-        return declarations().stream()
-                .flatMap(capability -> capability.alarms().stream())
-                .toList();
-    }
-
     static List<LimitedRate> rates() {
         return Limit.select(LimitedRate.class, limits());
     }

@@ -12,6 +12,7 @@ import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.alarm.BackgroundAlarmSource;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.operations.cluster.ClusterSecretFile;
+import org.trestle.operations.cluster.CoreSecrets;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.ConfiguredSecret;
@@ -67,7 +68,7 @@ final class ConfiguredSecrets {
                 String objection = secret.source().read().objection();
                 if (objection != null) {
                     alarms.add(new Alarm(
-                            Alarm.SECRET_AMBIGUOUS,
+                            CoreSecrets.SECRET_AMBIGUOUS,
                             about,
                             "error",
                             node + " uses " + secret.option() + ", but that file may not hold the intended secret",
@@ -75,7 +76,7 @@ final class ConfiguredSecrets {
                 }
             } catch (IOException unusable) {
                 alarms.add(new Alarm(
-                        Alarm.SECRET_UNUSABLE,
+                        CoreSecrets.SECRET_UNUSABLE,
                         about,
                         "error",
                         node + " cannot use " + secret.option() + ", so " + secret.consequence(),

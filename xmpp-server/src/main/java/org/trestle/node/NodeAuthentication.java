@@ -27,6 +27,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.cleanup.GuestRightsCleanupTask;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
+import org.trestle.operations.certificates.CertificateCapability;
 import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
@@ -100,7 +101,7 @@ final class NodeAuthentication {
         } catch (PkiException unusable) {
             String node = options.node().node().name();
             Alarm alarm = new Alarm(
-                    Alarm.CLIENT_CA_UNUSABLE,
+                    CertificateCapability.CLIENT_CA_UNUSABLE,
                     node,
                     "error",
                     node + " accepts no client certificates: " + unusable.getMessage(),

@@ -1,11 +1,10 @@
 package org.trestle.node;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
@@ -170,8 +169,9 @@ final class NodeMonitoring {
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         BooleanSupplier ready =
                 () -> cluster.serving() && !draining.contains(cluster.self()) && !services.service.refusesClients();
-        List<String> alarmTypes = new ArrayList<>(Alarm.types());
-        Capabilities.alarms().forEach(alarm -> alarmTypes.add(alarm.type()));
+        List<String> alarmTypes = Capability.alarmsOf(Capabilities.declarations()).stream()
+                .map(Capability.AlarmType::type)
+                .toList();
         return new MetricsScraper(
                 runtime.metrics,
                 List.of(

@@ -30,6 +30,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.turn.external.AdvertisedTurnServers;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
+import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.runtime.relay.LoopbackRelay;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
@@ -217,7 +218,7 @@ final class ApiV1Test {
     void alarmsOfOtherNodesAreIncluded() throws Exception {
         node.status = TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true);
         node.remoteAlarms.add(
-                new Alarm(Alarm.BRIDGE_REFUSED, "cb1", "error", "cb1 cannot connect", "give it the secret"));
+                new Alarm(BridgeAlarms.BRIDGE_REFUSED, "cb1", "error", "cb1 cannot connect", "give it the secret"));
         NodeList all = xml("GET", "/api/v1/system/alarms", "").getElementsByTagName("alarm");
         Element last = (Element) all.item(all.getLength() - 1);
         assertEquals("xmpp2: cb1 cannot connect", text(last, "description"));

@@ -77,7 +77,7 @@ final class BackupProceduresTest {
         section.interruptAt = SAM;
         assertThrows(IOException.class, () -> run(0, line));
         assertEquals(Set.of(ANN), section.notes.keySet());
-        assertEquals(List.of(Alarm.RESTORE_UNFINISHED), alarms());
+        assertEquals(List.of(UnfinishedRestoreAlarms.RESTORE_UNFINISHED), alarms());
     }
 
     private List<String> alarms() {

@@ -28,6 +28,8 @@ import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
+import org.trestle.operations.diagnostics.alarms.HostAlarms;
+import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.dns.FakeZones;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -228,18 +230,28 @@ final class DoctorTest {
     @Test
     void reportsAlarmsOfOtherNodes() throws Exception {
         node.remoteAlarms.add(new Alarm(
-                Alarm.DISK_FULL,
+                HostAlarms.DISK_FULL,
                 "xmpp2",
                 "error",
                 "the disk of /data is full: 12 MiB are free",
                 "free some space on it"));
         assertCause("xmpp2: the disk of /data is full");
         node.remoteAlarms.set(
-                0, new Alarm(Alarm.XMPP_DISABLED, "xmpp2", "error", "XMPP is switched off on xmpp2", "type"));
+                0,
+                new Alarm(
+                        ServiceNotRunningAlarms.XMPP_DISABLED,
+                        "xmpp2",
+                        "error",
+                        "XMPP is switched off on xmpp2",
+                        "type"));
         assertTrue(runDoctor(0).startsWith("WARNING: XMPP is switched off on xmpp2 "), "it is named once");
         node.remoteAlarms.clear();
         Alarm refused = new Alarm(
-                Alarm.BRIDGE_REFUSED, "cb1", "error", "the call bridge cb1 cannot connect", "give it the secret");
+                BridgeAlarms.BRIDGE_REFUSED,
+                "cb1",
+                "error",
+                "the call bridge cb1 cannot connect",
+                "give it the secret");
         node.remoteAlarms.add(refused);
         assertCause("xmpp2: the call bridge cb1 cannot connect", BRIDGES);
         node.localAlarms.add(refused);

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.operations.diagnostics.alarms.MixedVersionAlarms;
 
 final class MixedVersionAlarmsTest {
@@ -39,7 +40,7 @@ final class MixedVersionAlarmsTest {
         assertEquals(List.of(), after(59));
 
         Alarm alarm = after(1).get(0);
-        assertEquals(Alarm.VERSIONS_MIXED, alarm.type());
+        assertEquals(ClusterCapability.VERSIONS_MIXED, alarm.type());
         assertTrue(alarm.remedy().startsWith("upgrade xmpp2, or"), alarm.remedy());
 
         levelOfSecond = Cluster.CURRENT_LEVEL;

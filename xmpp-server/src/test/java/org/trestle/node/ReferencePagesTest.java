@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.manual.OptionReference;
 import org.trestle.admin.web.api.CommandRoute;
@@ -242,7 +241,6 @@ final class ReferencePagesTest {
                 .collect(Collectors.joining("", "- ", group.description()));
     }
 
-    /** The description of an alarm is the Javadoc of its constant, so a constant without Javadoc fails this test. */
     @Test
     void alarms() throws IOException {
         GeneratedPage page = new GeneratedPage("alarms.md", "Alarms", """
@@ -250,17 +248,9 @@ final class ReferencePagesTest {
                 `about` identifies the affected node, call bridge or certificate, `words` is the description and `cure` is the remedy.
                 """);
         page.row("Type", "Meaning");
-        Matcher constant = Pattern.compile(
-                        "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*public static final String \\w+ = \"(\\w+)\"")
-                .matcher(Files.readString(Repository.source(Alarm.class)));
-        int described = 0;
-        for (; constant.find(); described++) {
-            String meaning =
-                    constant.group(1).replaceAll("\\s*\n\\s*\\*", "").replaceAll("\\{@\\w+ #?([^}]*)}", "`$1`");
-            page.row("`" + constant.group(2) + "`", meaning.strip());
-        }
-        assertEquals(Alarm.class.getFields().length, described, "every alarm type has Javadoc");
-        Capabilities.alarms().forEach(alarm -> page.row("`" + alarm.type() + "`", alarm.meaning()));
+        page.rowsInCommittedOrder(Capability.alarmsOf(Capabilities.declarations()).stream()
+                .map(alarm -> new String[] {"`" + alarm.type() + "`", alarm.meaning()})
+                .toList());
         page.verify();
     }
 

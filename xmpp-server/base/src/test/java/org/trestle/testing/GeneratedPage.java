@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -60,6 +62,23 @@ public final class GeneratedPage {
         assertTrue(committed.contains(END), file + " lacks the line " + END.strip());
         text.append(committed.substring(committed.indexOf(END)));
         return this;
+    }
+
+    /**
+     * Adds rows in the order that they have in the committed page, and then the new ones. A row is recognized by its first
+     * cell, so it keeps its place when its declaration moves.
+     */
+    public void rowsInCommittedOrder(List<String[]> rows) throws IOException {
+        String committed = Files.exists(file) ? Files.readString(file) : "";
+        rows.stream()
+                .sorted(Comparator.comparingInt(cells -> positionIn(committed, "\n| " + escape(cells[0]) + " |")))
+                .forEach(this::row);
+    }
+
+    /** Returns where a text begins in another, or the end if it is absent. */
+    public static int positionIn(String committed, String part) {
+        int position = committed.indexOf(part);
+        return position < 0 ? committed.length() : position;
     }
 
     /** Escapes what Markdown would interpret in running text, such as a placeholder in angle brackets. */

@@ -17,6 +17,8 @@ import org.trestle.base.time.Timers;
  * Thread-safe.
  */
 public final class AlarmTracker implements AutoCloseable {
+    public static final String TASK_FAILING = "backgroundTaskFailing";
+
     private static final Logger LOG = LoggerFactory.getLogger(AlarmTracker.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
@@ -83,7 +85,7 @@ public final class AlarmTracker implements AutoCloseable {
             String name = source.getClass().getSimpleName();
             LOG.error("internal error in the alarm check {}", name, failure);
             return List.of(new Alarm(
-                    Alarm.TASK_FAILING,
+                    TASK_FAILING,
                     name,
                     "error",
                     "the alarm check " + name + " is failing: " + failure,

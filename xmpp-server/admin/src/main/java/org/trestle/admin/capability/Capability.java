@@ -22,6 +22,8 @@ import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.xmpp.feature.Feature;
 
@@ -42,9 +44,12 @@ public final class Capability<P> {
     /**
      * A type of alarm.
      *
+     * @param layer the layer in which {@code xmpp doctor} reports it
+     * @param stops the functions of the server that fail while it is active
      * @param checkedByDoctor whether {@code xmpp doctor} has its own check for the condition, and so omits the alarm
      */
-    public record AlarmType(String type, String meaning, boolean checkedByDoctor) {}
+    public record AlarmType(
+            String type, String meaning, Layer layer, Set<HealthCheckCategory> stops, boolean checkedByDoctor) {}
 
     private final List<BiConsumer<List<Feature>, NodeParts>> features;
     private final List<BiConsumer<NodeContext, P>> installSteps;
@@ -131,6 +136,12 @@ public final class Capability<P> {
                 .toList();
     }
 
+    public static List<AlarmType> alarmsOf(List<Capability<?>> capabilities) {
+        return capabilities.stream()
+                .flatMap(capability -> capability.alarms.stream())
+                .toList();
+    }
+
     /** Returns the commands of these capabilities in the order of help. They can be described, but not executed. */
     public static List<ConsoleCommand<?>> commandsOf(List<Capability<?>> capabilities) {
         return CommandGroup.inHelpOrder(
@@ -169,10 +180,6 @@ public final class Capability<P> {
     /** Returns the help texts by meter name. */
     public Map<String, String> metrics() {
         return metrics;
-    }
-
-    public List<AlarmType> alarms() {
-        return alarms;
     }
 
     public List<AccessSource> accessSources() {
@@ -339,15 +346,25 @@ public final class Capability<P> {
             return this;
         }
 
-        /** Declares a type of alarm. A released type never changes. */
+        /** Declares a type of alarm that {@code xmpp doctor} reports in the layer of logins. A released type never changes. */
         public Builder<P> alarm(String type, String meaning) {
-            alarms.add(new AlarmType(type, meaning, false));
+            return alarm(type, Layer.LOGIN, meaning);
+        }
+
+        /** Declares a type of alarm, its layer in {@code xmpp doctor}, and the functions of the server that it stops. */
+        public Builder<P> alarm(String type, Layer layer, String meaning, HealthCheckCategory... stops) {
+            alarms.add(new AlarmType(type, meaning, layer, Set.of(stops), false));
             return this;
         }
 
-        /** Declares a type of alarm for whose condition {@code xmpp doctor} has its own check. */
+        /** Declares a type of alarm for whose condition {@code xmpp doctor} has its own check, in the layer of logins. */
         public Builder<P> alarmCheckedByDoctor(String type, String meaning) {
-            alarms.add(new AlarmType(type, meaning, true));
+            return alarmCheckedByDoctor(type, Layer.LOGIN, meaning);
+        }
+
+        /** Declares such a type with the layer in which the doctor reports the alarms of other nodes. */
+        public Builder<P> alarmCheckedByDoctor(String type, Layer layer, String meaning) {
+            alarms.add(new AlarmType(type, meaning, layer, Set.of(), true));
             return this;
         }
 

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 final class BackgroundAlarmSourceTest {
-    private static final List<Alarm> RAISED = List.of(new Alarm(Alarm.SECRET_UNUSABLE, "", "error", "", ""));
+    private static final List<Alarm> RAISED = List.of(new Alarm("secretUnusable", "", "error", "", ""));
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private Supplier<List<Alarm>> check = List::of;

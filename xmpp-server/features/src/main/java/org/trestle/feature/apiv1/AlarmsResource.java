@@ -5,6 +5,7 @@ import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.shell.ConsoleException;
@@ -30,7 +31,7 @@ final class AlarmsResource {
                 .child("type", alarm.type())
                 .child("activeTimeSeconds", Long.toString(active.age().toSeconds()))
                 .child("failureReason", alarm.reason());
-        if (alarm.type().equals(Alarm.RELAY_UNAVAILABLE)) {
+        if (alarm.type().equals(ExternalTurnAlarms.RELAY_UNAVAILABLE)) {
             element.child("turnServer", alarm.about());
         }
         if (!reported.node().isEmpty()) {

@@ -5,6 +5,8 @@ import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.TableKind;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.placement.Pools;
@@ -42,6 +44,11 @@ public final class ConnectorCapability {
             .alarm(
                     NameConflictAlarms.TYPE,
                     "For 30 s, two connectors have had one name, two programs have replaced each other at one connector, or a program has been connected directly beside the holder of a lease. `about` is the address, followed in the first two cases by the connector's name.")
+            .alarm(
+                    PoolOutageAlarms.POOL_UNAVAILABLE,
+                    Layer.LOGIN,
+                    "A pool has been unable to serve a new call for 15 s: its instances are drained, gone, not working or refuse all calls, or the state is full.",
+                    HealthCheckCategory.BRIDGES)
             .build();
 
     private ConnectorCapability() {}

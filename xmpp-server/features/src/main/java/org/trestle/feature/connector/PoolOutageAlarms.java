@@ -14,6 +14,8 @@ import org.trestle.xmpp.pool.PoolOutage;
 
 /** Names each pool that cannot serve a new call. Thread-safe. */
 final class PoolOutageAlarms implements AlarmTracker.Source {
+    static final String POOL_UNAVAILABLE = "xmppPoolUnavailable";
+
     /** The instances of a pool reconnect within this time after the failure of a node. */
     static final Duration DELAY = Duration.ofSeconds(15);
 
@@ -57,7 +59,7 @@ final class PoolOutageAlarms implements AlarmTracker.Source {
             case NO_INSTANCE, NONE_READY, ALL_REFUSING -> "check its programs and their connectors";
         };
         return new Alarm(
-                Alarm.POOL_UNAVAILABLE,
+                POOL_UNAVAILABLE,
                 address,
                 "error",
                 "the pool " + address + " cannot serve new calls, because " + outage.reason(),

@@ -9,10 +9,14 @@ import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+import org.trestle.feature.turn.external.ExternalTurnAlarms;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.relay.RelayHeapLimit;
 
 /** Registers the TURN relay with the node. {@link TurnService} runs the relay. */
 public final class TurnCapability {
+    public static final String RELAY_STOPPED = "turnStopped";
+
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
                     TurnCommands::definitions,
@@ -66,6 +70,12 @@ public final class TurnCapability {
             .metric(
                     "turn.sockets",
                     "Events on the relay's sockets, such as refused connections and lost datagrams, by `event`.")
+            .alarmCheckedByDoctor(
+                    RELAY_STOPPED, Layer.SERVICE, "The TURN relay of a node is enabled but is not running.")
+            .alarm(ExternalTurnAlarms.RELAY_UNAVAILABLE, "A TURN server cannot be used. `about` is its ID.")
+            .alarm(
+                    ExternalTurnAlarms.RELAY_CREDENTIALS_REFUSED,
+                    "A TURN server refuses the credentials that the cluster issues or stores for it.")
             .limits(() ->
                     List.of(TurnMeters.TURN_CONNECTIONS, RelayHeapLimit.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
             .build();

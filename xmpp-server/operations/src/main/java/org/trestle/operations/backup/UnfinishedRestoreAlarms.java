@@ -11,6 +11,8 @@ import org.trestle.runtime.console.DestructiveOperationLock;
 
 /** Raises an alarm for each restore or rollback that was interrupted and has not been repeated. */
 public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
+    public static final String RESTORE_UNFINISHED = "restoreUnfinished";
+
     /** The alarm ends after this time, because an operator who has lost the backup could not clear it otherwise. */
     private static final Duration MAX_AGE = Duration.ofDays(7);
 
@@ -37,7 +39,7 @@ public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
         }
         return unfinished().stream()
                 .map(each -> new Alarm(
-                        Alarm.RESTORE_UNFINISHED,
+                        RESTORE_UNFINISHED,
                         each.progress().backupTime(),
                         "error",
                         "a " + each.describe()

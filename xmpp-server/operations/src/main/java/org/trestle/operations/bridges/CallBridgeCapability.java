@@ -2,9 +2,12 @@ package org.trestle.operations.bridges;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.xmpp.CallBridgeCommands;
 import org.trestle.operations.xmpp.XmppSections;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
 
 /** Declares the call bridges that may connect, with their instances, handovers and pools. */
 public final class CallBridgeCapability {
@@ -22,6 +25,14 @@ public final class CallBridgeCapability {
             .helpAfter("xmpp multi_domain")
             .settings(() -> List.of(XmppSections.callBridges()))
             .metric("xmpp.components", "Component connections on this node.")
+            .alarm(
+                    BridgeAlarms.BRIDGE_REFUSED,
+                    Layer.LOGIN,
+                    "A configured call bridge tries to connect and is refused. The alarm ends when it connects, or 1 to 10 minutes after its last attempt, depending on how often it has retried.",
+                    HealthCheckCategory.BRIDGES)
+            .alarm(
+                    BridgeAlarms.COMPONENT_REFUSED,
+                    "A component that matches no configured call bridge is refused repeatedly. The alarm ends when that bridge is added, or when the component has missed three attempts, at most 10 minutes after the last.")
             .build();
 
     private CallBridgeCapability() {}

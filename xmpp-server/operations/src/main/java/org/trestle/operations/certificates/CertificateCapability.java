@@ -9,11 +9,15 @@ import org.trestle.operations.certificates.acme.AcmeAdminOperations;
 import org.trestle.operations.certificates.acme.AcmeCommands;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.CertificateUse;
+import org.trestle.operations.diagnostics.alarms.CertificateAlarms;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.query.ClusterQuery;
 
 /** Declares the keys and certificates that a node presents to its clients. */
 public final class CertificateCapability {
+    public static final String CLIENT_CA_UNUSABLE = "clientCaUnusable";
+
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(PkiCommands::definitions, (node, parts) -> new PkiCommands(node.settings(), parts.files()))
             .commands(
@@ -24,6 +28,25 @@ public final class CertificateCapability {
             .metric(
                     "certificate.expiry.timestamp.seconds",
                     "Unix time at which a certificate expires, by `use` (node, turn or domain) and `domain`.")
+            .alarm(
+                    CertificateAlarms.CERTIFICATE_ENDING,
+                    Layer.CERTIFICATE,
+                    "A certificate has expired, or expires within 30 days or within the last quarter of its validity period.")
+            .alarmCheckedByDoctor(
+                    CertificateAlarms.CERTIFICATE_REFUSED,
+                    Layer.CERTIFICATE,
+                    "The clients of a domain will reject its certificate.")
+            .alarm(
+                    CertificateAlarms.CERTIFICATE_NAME_MISSING,
+                    Layer.CERTIFICATE,
+                    "A certificate lacks a name that clients use to connect.")
+            .alarm(
+                    CLIENT_CA_UNUSABLE,
+                    "A node could not read `trestle.clients.certificate-authorities` at its start, so it accepts no client certificates.")
+            .alarm(
+                    CertificateAlarms.CERTIFICATE_NOT_RENEWED,
+                    Layer.CERTIFICATE,
+                    "A renewed certificate could not be obtained or loaded. The previous certificate remains in use.")
             .build();
 
     private CertificateCapability() {}

@@ -16,6 +16,10 @@ import org.trestle.runtime.console.DurationText;
 
 /** Raises alarms for a member's wrong clock, for an unconfirmed jump of the time, and for a store that is in the future. */
 public final class ClockAlarms implements AlarmTracker.Source {
+    public static final String CLOCK_OFF = "clockOff";
+    public static final String CLOCK_JUMPED = "clockJumped";
+    public static final String STORE_TIME_AHEAD = "storeTimeAhead";
+
     private static final Duration MAX_OFFSET = Duration.ofSeconds(5);
 
     private final Cluster cluster;
@@ -38,7 +42,7 @@ public final class ClockAlarms implements AlarmTracker.Source {
             if (offset != null && offset.abs().compareTo(MAX_OFFSET) > 0) {
                 alarms.add(
                         new Alarm(
-                                Alarm.CLOCK_OFF,
+                                CLOCK_OFF,
                                 peer.name(),
                                 "error",
                                 "the clock of " + peer.name() + " is " + describe(offset)
@@ -49,14 +53,14 @@ public final class ClockAlarms implements AlarmTracker.Source {
         Instant future = futureDate.get();
         if (status.needsAttention()) {
             alarms.add(new Alarm(
-                    Alarm.CLOCK_JUMPED,
+                    CLOCK_JUMPED,
                     "",
                     "error",
                     describeJump(status),
                     "if the clocks are wrong, correct them; if they are right, run \"xmpp clock confirm\""));
         } else if (future != null) {
             alarms.add(new Alarm(
-                    Alarm.STORE_TIME_AHEAD,
+                    STORE_TIME_AHEAD,
                     "",
                     "error",
                     "new messages are archived with the future date " + future.truncatedTo(ChronoUnit.SECONDS),

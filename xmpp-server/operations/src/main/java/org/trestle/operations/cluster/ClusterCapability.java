@@ -9,10 +9,20 @@ import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.pki.PkiFileResolver;
 
 /** Declares the membership of the cluster, its CA and the replacement of its secrets. Its own tables are in {@link TableCatalog}. */
 public final class ClusterCapability {
+    public static final String QUORUM_LOST = "xmppClusterQuorumLost";
+    public static final String PEER_MISSING = "xmppClusterPeerMissing";
+    public static final String PEER_DOUBLE = "xmppClusterPeerDouble";
+    public static final String PEER_CLONED = "xmppClusterPeerCloned";
+    public static final String LINK_BROKEN = "xmppClusterLinkBroken";
+    public static final String HISTORY_FORKED = "xmppClusterHistoryForked";
+    public static final String VERSIONS_MIXED = "xmppClusterVersionsMixed";
+
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
                     ClusterCommands::definitions,
@@ -79,6 +89,40 @@ public final class ClusterCapability {
             .metric(
                     "cluster.voters.up",
                     "Voting members that this node has heard from within the lease, including itself.")
+            .alarm(
+                    QUORUM_LOST,
+                    Layer.CLUSTER,
+                    "The node cannot reach a majority of its cluster, so it refuses clients and call bridges.",
+                    HealthCheckCategory.LOGINS,
+                    HealthCheckCategory.BRIDGES)
+            .alarm(
+                    PEER_MISSING,
+                    Layer.CLUSTER,
+                    "A member of the cluster, which may be a witness, is down or unreachable. The alarm lasts until the member serves again.")
+            .alarm(
+                    PEER_DOUBLE,
+                    Layer.CLUSTER,
+                    "Two members have the same address. A reinstalled node has joined before its old identity was removed.")
+            .alarm(
+                    PEER_CLONED,
+                    Layer.CLUSTER,
+                    "A copy of a member's machine runs beside that member, and the cluster refuses it.")
+            .alarm(
+                    LINK_BROKEN,
+                    Layer.CLUSTER,
+                    "Two running members cannot exchange packets, or only small ones, or only one can connect. One of them leaves its clients to the other nodes, unless the link leads to a witness.")
+            .alarm(
+                    HISTORY_FORKED,
+                    Layer.CLUSTER,
+                    "Members have committed different changes, after a restore of machines or two takeovers. One history must be chosen.")
+            .alarm(
+                    VERSIONS_MIXED,
+                    Layer.CLUSTER,
+                    "The members have run different releases for an hour, so the cluster does not use the newer one's features and fixes.")
+            .alarm(
+                    ClusterCertificateAlarms.CLUSTER_CERTIFICATE_NOT_RENEWED,
+                    Layer.CLUSTER,
+                    "The cluster's CA or a certificate between members expires within a year, or a member has missed a rotation of the CA.")
             .build();
 
     private ClusterCapability() {}

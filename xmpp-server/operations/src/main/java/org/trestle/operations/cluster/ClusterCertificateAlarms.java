@@ -13,6 +13,8 @@ import org.trestle.cluster.api.ClusterStatus;
 
 /** Raises an alarm for each certificate between the members whose automatic renewal is overdue. */
 public final class ClusterCertificateAlarms implements AlarmTracker.Source {
+    public static final String CLUSTER_CERTIFICATE_NOT_RENEWED = "clusterCertificateNotRenewed";
+
     private static final Duration WARNING_PERIOD = Duration.ofDays(365);
     private static final String ROTATE = "run \"xmpp cluster ca rotate\", which renews it or says what prevents that";
 
@@ -66,6 +68,6 @@ public final class ClusterCertificateAlarms implements AlarmTracker.Source {
     }
 
     private static Alarm alarm(String about, String description, String remedy) {
-        return new Alarm(Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED, about, "error", description, remedy);
+        return new Alarm(CLUSTER_CERTIFICATE_NOT_RENEWED, about, "error", description, remedy);
     }
 }

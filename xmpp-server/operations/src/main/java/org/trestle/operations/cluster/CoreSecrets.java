@@ -16,6 +16,9 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Declares the secrets in the tables of the cluster, the accounts and the XMPP core. */
 public final class CoreSecrets {
+    public static final String SECRET_UNUSABLE = "secretUnusable";
+    public static final String SECRET_AMBIGUOUS = "secretAmbiguous";
+
     static final String CA = "cluster-ca";
     static final String CLUSTER_KEY = "cluster-key";
 
@@ -68,6 +71,12 @@ public final class CoreSecrets {
                     "postgresql",
                     "change the database user's password, and run \"xmpp store postgres enable\"",
                     "store-database"))
+            .alarm(
+                    SECRET_UNUSABLE,
+                    "A node cannot read a secret from a file that its options name. `about` is the node, a slash and the option.")
+            .alarm(
+                    SECRET_AMBIGUOUS,
+                    "A node uses a secret whose file may hold something else. `about` is the node, a slash and the option.")
             .build();
 
     private CoreSecrets() {}

@@ -2,6 +2,11 @@ package org.trestle.operations.diagnostics;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.operations.diagnostics.alarms.ClusterAlarms;
+import org.trestle.operations.diagnostics.alarms.HostAlarms;
+import org.trestle.operations.diagnostics.doctor.AddressChecks;
+import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.Subsystem;
 
 /** Declares the checks of a node's host and process. */
@@ -24,6 +29,30 @@ public final class HostCapability {
             .metric(
                     "process.waiting.threads",
                     "Average number of threads that waited for a processor in the last few seconds.")
+            .alarmCheckedByDoctor(
+                    AddressChecks.ADDRESS_UNUSABLE,
+                    Layer.ADDRESS,
+                    "The host lacks an address that other hosts can reach or that a service should listen on, or the relay's public name does not resolve.")
+            .alarmCheckedByDoctor(
+                    HostAlarms.DISK_FULL,
+                    Layer.MACHINE,
+                    "The disk that holds a node's data directory is full or nearly full.")
+            .alarm(
+                    ClusterAlarms.DISK_STALLED,
+                    Layer.MACHINE,
+                    "A disk of a node makes no progress. The node leaves leadership and its clients to the other nodes if it can.")
+            .alarm(
+                    ClusterAlarms.THREAD_STUCK,
+                    Layer.MACHINE,
+                    "An event loop or a thread of the Raft log makes no progress. The node leaves leadership and its clients to the other nodes if it can.")
+            .alarmCheckedByDoctor(
+                    HostAlarms.DESCRIPTORS_USED,
+                    Layer.MACHINE,
+                    "A node is close to its file descriptor limit and will soon be unable to accept connections.")
+            .alarm(
+                    StarvationMonitor.HOST_STARVED,
+                    Layer.MACHINE,
+                    "Other programs, the hypervisor or a limit withhold processor time, memory or disk time from a node. It replaces that node's alarm `overloaded`.")
             .build();
 
     private HostCapability() {}

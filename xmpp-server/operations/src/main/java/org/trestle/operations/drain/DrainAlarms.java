@@ -10,6 +10,7 @@ import org.trestle.xmpp.policy.DrainingSites;
 
 /** Raises an alarm for each draining node and site. A drain is intentional, but easily forgotten. */
 public final class DrainAlarms implements AlarmTracker.Source {
+    public static final String PEER_DRAINING = "xmppClusterPeerDraining";
     static final String SITE_DRAINING = "siteDraining";
 
     private final Cluster cluster;
@@ -29,7 +30,7 @@ public final class DrainAlarms implements AlarmTracker.Source {
                         && draining.contains(peer.id())
                         && !sites.contains(peer.placement().site()))
                 .map(peer -> new Alarm(
-                        Alarm.PEER_DRAINING,
+                        PEER_DRAINING,
                         peer.name(),
                         "serviceUnavailable",
                         "the node " + peer.name() + " is draining and accepts no new connections",

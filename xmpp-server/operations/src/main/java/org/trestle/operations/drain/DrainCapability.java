@@ -5,6 +5,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.edge.admin.EdgeAdminOperations;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 
 /** Declares the drains of nodes and of sites, and the restart slot. */
 public final class DrainCapability {
@@ -13,6 +14,14 @@ public final class DrainCapability {
             .commands(RestartSlotCommands::definitions, DrainCapability::restartSlot)
             .commands(SiteDrainCommands::definitions, (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
             .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
+            .alarm(
+                    DrainAlarms.PEER_DRAINING,
+                    Layer.CLUSTER,
+                    "An operator has drained a node, and it does not accept connections.")
+            .alarm(
+                    RestartMonitor.RESTART_BLOCKED,
+                    Layer.CLUSTER,
+                    "A node has lost a service in its restart, has not returned, or holds the restart slot without progress. No other node gets the slot.")
             .build();
 
     private DrainCapability() {}

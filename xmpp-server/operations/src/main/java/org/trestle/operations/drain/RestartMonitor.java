@@ -17,6 +17,8 @@ import org.trestle.xmpp.policy.DrainingNodes;
  * {@link RestartSlot} makes progress when it takes the slot, begins or ends its drain, stops or returns. Thread-safe.
  */
 public final class RestartMonitor implements AlarmTracker.Source {
+    public static final String RESTART_BLOCKED = "restartBlocked";
+
     /** This covers the longest step of a restart, which is a drain of one minute and the stop that follows it. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(90);
 
@@ -98,7 +100,7 @@ public final class RestartMonitor implements AlarmTracker.Source {
         }
         return reasons.entrySet().stream()
                 .map(reason -> new Alarm(
-                        Alarm.RESTART_BLOCKED,
+                        RESTART_BLOCKED,
                         reason.getKey(),
                         "error",
                         "restarts are blocked: " + reason.getValue(),

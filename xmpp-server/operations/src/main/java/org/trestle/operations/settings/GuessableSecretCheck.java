@@ -39,6 +39,8 @@ import org.trestle.runtime.shell.ConsoleException;
  * results of those are cached. Thread-safe.
  */
 final class GuessableSecretCheck implements Subsystem {
+    static final String SECRET_GUESSABLE = "secretGuessable";
+
     private static final int MIN_CHARS = 8;
     private static final int MAX_NAMES_SHOWN = 20;
     private static final int MAX_CACHED = 10_000;
@@ -125,7 +127,7 @@ final class GuessableSecretCheck implements Subsystem {
             throw new IllegalStateException("only a guess can be refused", unexpected);
         }
         return Stream.ofNullable(settings == null ? null : finding(Verdict.PLACEHOLDER, settings))
-                .map(found -> new Alarm(Alarm.SECRET_GUESSABLE, "", "error", found.description(), found.remedy()))
+                .map(found -> new Alarm(SECRET_GUESSABLE, "", "error", found.description(), found.remedy()))
                 .toList();
     }
 

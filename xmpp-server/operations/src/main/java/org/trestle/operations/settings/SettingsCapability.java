@@ -17,6 +17,9 @@ public final class SettingsCapability {
                             "only hashes are stored, but put the new secrets into the files that it refers to; \"settings diff <file>\" names the outdated ones",
                             AppliedEntry.TABLE)
                     .inRows(row -> !AppliedEntry.decode(row).secrets().isEmpty()))
+            .alarmCheckedByDoctor(
+                    GuessableSecretCheck.SECRET_GUESSABLE,
+                    "A stored secret is the predictable output of a tool, such as a header or a template. It keeps working until it is replaced.")
             .build();
 
     private SettingsCapability() {}

@@ -19,6 +19,10 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  */
 public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implements AlarmTracker.Source {
 
+    public static final String SITE_NOT_REDUNDANT = "siteNotRedundant";
+    public static final String SITE_LABEL_MISSING = "siteLabelMissing";
+    public static final String SITE_NOT_REJOINED = "siteNotRejoined";
+
     /** Whether an operator has accepted a layout that does not survive the loss of every site. */
     static final ClusterWideSetting<Boolean> REDUNDANCY_OPTIONAL = ClusterWideSetting.flag("site_redundancy_optional");
 
@@ -41,7 +45,7 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
         List<Peer> unlabeled = Site.unlabeled(status);
         if (!unlabeled.isEmpty()) {
             return List.of(new Alarm(
-                    Alarm.SITE_LABEL_MISSING,
+                    SITE_LABEL_MISSING,
                     "nodes",
                     "error",
                     "some nodes have a site label, but not " + Site.names(unlabeled)
@@ -74,7 +78,7 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
             case STOPS -> "add nodes in another site, so that no site has half of the voters";
         };
         return new Alarm(
-                Alarm.SITE_NOT_REDUNDANT,
+                SITE_NOT_REDUNDANT,
                 site.label(),
                 "error",
                 "if site " + site.label() + " fails, " + effect,
@@ -84,7 +88,7 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
     private static Alarm notRejoined(List<FormerMember> former) {
         String names = former.stream().map(FormerMember::name).collect(Collectors.joining(", "));
         return new Alarm(
-                Alarm.SITE_NOT_REJOINED,
+                SITE_NOT_REJOINED,
                 "nodes",
                 "connectFailure",
                 "after a takeover, these former members have not rejoined: " + names,

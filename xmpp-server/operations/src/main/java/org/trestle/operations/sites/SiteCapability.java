@@ -6,6 +6,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.SiteRecovery;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 
 /** Declares the sites of a cluster, and the takeover by one of them. */
 public final class SiteCapability {
@@ -16,6 +17,19 @@ public final class SiteCapability {
                             parts.analyzer(), parts.recovery(), parts.timeouts(), parts.isStoreComplete()))
             .install(SiteCapability::install)
             .settings(SiteCommands::settings)
+            .alarm(
+                    SiteAlarms.SITE_NOT_REDUNDANT,
+                    Layer.CLUSTER,
+                    "The cluster, or all its relays, edges or call bridges, would stop if this site failed.")
+            .alarm(SiteAlarms.SITE_LABEL_MISSING, Layer.CLUSTER, "Some nodes have a site label, and others have none.")
+            .alarm(
+                    SiteAlarms.SITE_NOT_REJOINED,
+                    Layer.CLUSTER,
+                    "A site has taken over, and members of the superseded cluster have not rejoined.")
+            .alarm(
+                    WitnessAlarms.WITNESS_LOG_FULL,
+                    Layer.CLUSTER,
+                    "While a site is down, the witness has run out of room for its log. Recent archives are now in only one site.")
             .build();
 
     private SiteCapability() {}

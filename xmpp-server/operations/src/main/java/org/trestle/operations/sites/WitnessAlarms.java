@@ -8,13 +8,15 @@ import org.trestle.cluster.api.Cluster;
 /** Raises an alarm while a witness can no longer pass on the writes that an absent site has missed. */
 public record WitnessAlarms(Cluster cluster) implements AlarmTracker.Source {
 
+    public static final String WITNESS_LOG_FULL = "witnessLogFull";
+
     @Override
     public List<Alarm> now() {
         return cluster.status().peers().stream()
                 .filter(peer -> cluster.sites().discardedBy(peer.id()) > 0)
                 .map(
                         witness -> new Alarm(
-                                Alarm.WITNESS_LOG_FULL,
+                                WITNESS_LOG_FULL,
                                 witness.name(),
                                 "error",
                                 "the witness " + witness.name()

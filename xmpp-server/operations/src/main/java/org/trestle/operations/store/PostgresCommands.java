@@ -39,6 +39,8 @@ import org.trestle.store.postgres.PostgresSettings;
  * The {@code xmpp store postgres} commands, and the check of the PostgreSQL database that {@code trestle doctor} runs.
  */
 public final class PostgresCommands implements Subsystem {
+    public static final String DATABASE_UNAVAILABLE = "databaseUnavailable";
+
     private static final int MAX_KEEP_DAYS = 36_500;
 
     /**
@@ -105,7 +107,7 @@ public final class PostgresCommands implements Subsystem {
     public static AlarmTracker.Source alarms(String node, PostgresArchiveStorage tier) {
         return () -> Stream.ofNullable(tier.problem())
                 .map(problem -> new Alarm(
-                        Alarm.DATABASE_UNAVAILABLE,
+                        DATABASE_UNAVAILABLE,
                         node,
                         "error",
                         node + ": PostgreSQL is unavailable: " + problem

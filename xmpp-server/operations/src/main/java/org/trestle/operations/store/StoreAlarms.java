@@ -14,6 +14,11 @@ import org.trestle.store.replica.StoreLimits;
  * differs from another member, or is running out of space.
  */
 public final class StoreAlarms implements AlarmTracker.Source {
+    public static final String STORE_FAILED = "storeFailed";
+    public static final String STORE_INCOMPLETE = "storeIncomplete";
+    public static final String STORE_DIVERGED = "storeDiverged";
+    public static final String STORE_FULL = "storeFull";
+
     /**
      * The fraction of the store's total size limit at which an alarm is raised, so that the operator is warned before
      * writes are refused.
@@ -48,26 +53,26 @@ public final class StoreAlarms implements AlarmTracker.Source {
                         + node;
         if (health.state() == StoreHealth.State.FAILED) {
             alarms.add(alarm(
-                    Alarm.STORE_FAILED,
+                    STORE_FAILED,
                     node,
                     "the store cannot be written (" + health.problem() + "); the Raft log keeps the data meanwhile",
                     "free disk space or repair the data directory; the node retries every second"));
         } else if (health.state() == StoreHealth.State.DAMAGED) {
             alarms.add(alarm(
-                    Alarm.STORE_FAILED,
+                    STORE_FAILED,
                     node,
                     "the store's file is damaged (" + health.problem() + ")",
                     "check the disk. The node rebuilds its store once another member with a complete copy is up. "
                             + lastResort));
         } else if (health.state() == StoreHealth.State.CATCHING_UP && stalled) {
             alarms.add(alarm(
-                    Alarm.STORE_INCOMPLETE,
+                    STORE_INCOMPLETE,
                     node,
                     "the store lacks records that no reachable member has, so archives and profiles cannot be read",
                     "start the members that are down. " + lastResort));
         } else if (health.isComplete() && health.problem() != null) {
             alarms.add(alarm(
-                    Alarm.STORE_DIVERGED,
+                    STORE_DIVERGED,
                     node,
                     "the store " + health.problem(),
                     "take a backup on the member whose copy you want to keep, and run \"xmpp store rebuild\" on the"
@@ -77,7 +82,7 @@ public final class StoreAlarms implements AlarmTracker.Source {
                 "; new messages and profile changes are refused when a majority of the members has no room";
         if (health.freeBytes() < 2 * limits.reserveBytes()) {
             alarms.add(alarm(
-                    Alarm.STORE_FULL,
+                    STORE_FULL,
                     node,
                     "the store's disk has " + ByteSizeFormat.format(health.freeBytes())
                             + " free, and the store stops growing at " + ByteSizeFormat.format(limits.reserveBytes())
@@ -86,7 +91,7 @@ public final class StoreAlarms implements AlarmTracker.Source {
         } else if (limits.totalBytes() > 0 && health.usedBytes() >= WARNING_SHARE * limits.totalBytes()) {
             alarms.add(
                     alarm(
-                            Alarm.STORE_FULL,
+                            STORE_FULL,
                             node,
                             "the store uses " + ByteSizeFormat.format(health.usedBytes()) + " of its limit of "
                                     + ByteSizeFormat.format(limits.totalBytes()) + consequence,

@@ -2,6 +2,7 @@ package org.trestle.operations.store;
 
 import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.store.postgres.PostgresAdminOperations;
 import org.trestle.store.postgres.PostgresSettings;
 
@@ -32,6 +33,24 @@ public final class StoreCapability {
             .metric("store.refused", "Writes that the store refused, by `reason` (quota or full).")
             .metric("store.scrubs", "Background verifications of this node's store that have finished.")
             .metric("store.used.bytes", "Size of the data in this node's store.")
+            .alarmCheckedByDoctor(
+                    StoreAlarms.STORE_FAILED,
+                    Layer.MACHINE,
+                    "A node cannot write its copy of the store, or the file is damaged. Other nodes answer its reads.")
+            .alarmCheckedByDoctor(
+                    StoreAlarms.STORE_INCOMPLETE,
+                    Layer.MACHINE,
+                    "A node's copy of the store lacks records that no reachable member has.")
+            .alarm(
+                    StoreAlarms.STORE_DIVERGED,
+                    "A node's copy of the store differs from another intact copy, and the cluster cannot tell which one to keep.")
+            .alarmCheckedByDoctor(
+                    StoreAlarms.STORE_FULL,
+                    Layer.MACHINE,
+                    "A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one.")
+            .alarm(
+                    PostgresCommands.DATABASE_UNAVAILABLE,
+                    "A node cannot use the archives' PostgreSQL database. Chat continues, but older history cannot be read.")
             .build();
 
     private StoreCapability() {}

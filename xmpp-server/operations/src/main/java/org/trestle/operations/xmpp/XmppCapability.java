@@ -3,6 +3,10 @@ package org.trestle.operations.xmpp;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.cluster.api.Membership;
+import org.trestle.operations.diagnostics.alarms.BacklogAlarms;
+import org.trestle.operations.diagnostics.alarms.OverloadAlarms;
+import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 
 /** Declares the XMPP service of a node: its streams, sessions and routing. */
 public final class XmppCapability {
@@ -65,6 +69,15 @@ public final class XmppCapability {
                     "xmpp.source.not-held",
                     "Times that a sender was not paused because it had already been paused for the maximum time.")
             .metric("xmpp.stream", "Events on XMPP streams, by `kind`, `port` and `event`.")
+            .alarmCheckedByDoctor(
+                    ServiceNotRunningAlarms.XMPP_DISABLED, Layer.SERVICE, "The XMPP service is disabled on a node.")
+            .alarm(
+                    OverloadAlarms.OVERLOADED,
+                    Layer.MACHINE,
+                    "Stanzas arrive faster than the cluster commits them, so a node is slowing down its heaviest senders.")
+            .alarm(
+                    BacklogAlarms.RECIPIENT_BACKLOG,
+                    "Stanzas have waited for 10 s for a component or a service account, or 64 KiB of them for another server. `about` is the recipient's address.")
             .build();
 
     private XmppCapability() {}

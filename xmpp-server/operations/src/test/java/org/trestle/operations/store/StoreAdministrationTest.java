@@ -171,14 +171,14 @@ final class StoreAdministrationTest extends StoreFixture {
         assertEquals(List.of(), problems());
 
         makeIncomplete(1);
-        cluster.runUntil(() -> alarms(1).equals(List.of(Alarm.STORE_INCOMPLETE)));
+        cluster.runUntil(() -> alarms(1).equals(List.of(StoreAlarms.STORE_INCOMPLETE)));
         assertEquals(List.of("node1 is still copying the archives from the other members"), problems());
 
         corrupt(0, "SQLite format 3");
-        cluster.runUntil(() -> alarms(0).equals(List.of(Alarm.STORE_FAILED)));
+        cluster.runUntil(() -> alarms(0).equals(List.of(StoreAlarms.STORE_FAILED)));
         assertEquals(2, problems().size());
 
         await(new StoreLimits(0, 1 << 20, 1 << 20, 0, Long.MAX_VALUE / 4).save(cluster.node(0).tables));
-        assertEquals(List.of(Alarm.STORE_INCOMPLETE, Alarm.STORE_FULL), alarms(1));
+        assertEquals(List.of(StoreAlarms.STORE_INCOMPLETE, StoreAlarms.STORE_FULL), alarms(1));
     }
 }

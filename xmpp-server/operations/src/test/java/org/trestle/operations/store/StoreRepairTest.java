@@ -85,7 +85,7 @@ final class StoreRepairTest extends StoreFixture {
 
         assertRefused("differs from the copy on node1", () -> repair(0).verify(PLAIN));
         assertEquals(
-                List.of(Alarm.STORE_DIVERGED),
+                List.of(StoreAlarms.STORE_DIVERGED),
                 new StoreAlarms("node0", store(0))
                         .now().stream().map(Alarm::type).toList());
         assertRefused("would permanently delete 2 records that another member lacks", () -> rebuild(0, PLAIN));

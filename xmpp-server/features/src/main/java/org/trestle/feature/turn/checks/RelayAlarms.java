@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.log.RejectedRequestSummary;
+import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.RelayRefusal;
 
@@ -77,7 +78,7 @@ public final class RelayAlarms implements AlarmTracker.Source {
 
     private static Alarm alarm(RejectedRequestSummary<RelayRefusal> line) {
         return new Alarm(
-                Alarm.RELAY_CREDENTIALS_REFUSED,
+                ExternalTurnAlarms.RELAY_CREDENTIALS_REFUSED,
                 "",
                 "authenticationFailure",
                 "the relay of this node has refused "

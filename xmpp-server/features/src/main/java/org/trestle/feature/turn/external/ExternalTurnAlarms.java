@@ -19,6 +19,9 @@ import org.trestle.feature.turn.external.ExternalTurnServerStatus.Status;
 /** Raises alarms for unusable external TURN servers. It tests an allocation on each server once a minute, and
  * after a change of the servers. */
 public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoCloseable {
+    public static final String RELAY_UNAVAILABLE = "turnServerUnavailable";
+    public static final String RELAY_CREDENTIALS_REFUSED = "turnCredentialsRefused";
+
     private static final Logger log = LoggerFactory.getLogger(ExternalTurnAlarms.class);
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
@@ -76,7 +79,7 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
         return switch (status) {
             case AUTHENTICATION_FAILURE ->
                 new Alarm(
-                        Alarm.RELAY_CREDENTIALS_REFUSED,
+                        RELAY_CREDENTIALS_REFUSED,
                         relay.id(),
                         status.apiName(),
                         name + " refuses the credentials that clients are given for it",
@@ -84,14 +87,14 @@ public final class ExternalTurnAlarms implements AlarmTracker.Source, AutoClosea
                                 + "that server (/api/v1/turnServers/" + relay.id() + ")");
             case DNS_FAILURE ->
                 new Alarm(
-                        Alarm.RELAY_UNAVAILABLE,
+                        RELAY_UNAVAILABLE,
                         relay.id(),
                         status.apiName(),
                         name + " cannot be resolved in DNS",
                         "correct its serverAddress or its DNS record");
             case CONNECT_FAILURE, SUCCESS ->
                 new Alarm(
-                        Alarm.RELAY_UNAVAILABLE,
+                        RELAY_UNAVAILABLE,
                         relay.id(),
                         status.apiName(),
                         name + " does not respond or refuses to relay",

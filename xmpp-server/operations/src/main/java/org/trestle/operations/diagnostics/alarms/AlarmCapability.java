@@ -1,14 +1,16 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import java.util.List;
 import org.trestle.admin.alarm.AlarmCollector;
+import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
-import org.trestle.admin.capability.NodeContext;
+import org.trestle.runtime.console.DiagnosticFinding.Layer;
 
 /** Declares the list of active alarms, and the alarms about the limits and background tasks of all capabilities. */
 public final class AlarmCapability {
     public static final Capability<AlarmCollector> DECLARATION = Capability.builder(AlarmCollector.class)
-            .commands(AlarmCommands::definitions, (node, alarms) -> new AlarmCommands(alarms, checkedByDoctor(node)))
+            .commands(
+                    AlarmCommands::definitions,
+                    (node, alarms) -> new AlarmCommands(alarms, Capability.alarmsOf(node.capabilities())))
             .metric("alarms.active", "Active alarms that this node sees, by `type`.")
             .metric("budget.limit", "Limit of a node-wide budget, in bytes or as a count, by `budget`.")
             .metric("budget.refused", "Requests refused and consumers shed because of a node-wide budget, by `budget`.")
@@ -18,15 +20,19 @@ public final class AlarmCapability {
                     "Refusals by a rate limit, by `rate`. Those of a call bridge count once per heartbeat.")
             .metric("task.failing", "1 if the latest run of a background task failed, otherwise 0, by `task`.")
             .metric("task.failures", "Failed runs of a background task, by `task`.")
+            .alarm(
+                    ResourceBudgetAlarms.BUDGET_EXHAUSTED,
+                    Layer.MACHINE,
+                    "A node-wide budget is nearly full, or has refused requests. `about` is the node, a slash and the budget.")
+            .alarm(
+                    ConfiguredLimitAlarms.LIMIT_REACHED,
+                    Layer.MACHINE,
+                    "A configured limit has refused clients in the last five minutes, and has not been changed since. `about` is the node, a slash and the option.")
+            .alarm(
+                    AlarmTracker.TASK_FAILING,
+                    Layer.MACHINE,
+                    "A background task is failing. `about` is the node, a slash and the task.")
             .build();
 
     private AlarmCapability() {}
-
-    private static List<String> checkedByDoctor(NodeContext node) {
-        return node.capabilities().stream()
-                .flatMap(capability -> capability.alarms().stream())
-                .filter(Capability.AlarmType::checkedByDoctor)
-                .map(Capability.AlarmType::type)
-                .toList();
-    }
 }

@@ -1,19 +1,19 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
+import org.trestle.admin.capability.Capability;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.DurationText;
-import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.Subsystem;
@@ -40,29 +40,12 @@ public final class AlarmCommands implements Subsystem {
     private static final OutputFields<List<ReportedAlarm>> ALARMS =
             OutputFields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
 
-    /**
-     * The types of this node's alarms that are left out of the {@code xmpp doctor} report. That command has its own
-     * checks for the same conditions, and those checks also determine the impact.
-     */
-    private static final Set<String> COVERED_BY_DOCTOR = Set.of(
-            Alarm.CERTIFICATE_REFUSED,
-            Alarm.SECRET_GUESSABLE,
-            Alarm.DISK_FULL,
-            Alarm.STORE_FAILED,
-            Alarm.STORE_INCOMPLETE,
-            Alarm.STORE_FULL,
-            Alarm.DESCRIPTORS_USED,
-            Alarm.XMPP_DISABLED,
-            Alarm.ADDRESS_UNUSABLE,
-            Alarm.RELAY_STOPPED);
-
     private final AlarmCollector alarms;
-    private final Set<String> omitted = new HashSet<>(COVERED_BY_DOCTOR);
+    private final Map<String, Capability.AlarmType> types = new HashMap<>();
 
-    /** @param checkedByDoctor the types that the capabilities add to {@link #COVERED_BY_DOCTOR} */
-    public AlarmCommands(AlarmCollector alarms, Collection<String> checkedByDoctor) {
-        omitted.addAll(checkedByDoctor);
+    AlarmCommands(AlarmCollector alarms, List<Capability.AlarmType> declared) {
         this.alarms = alarms;
+        declared.forEach(type -> types.put(type.type(), type));
     }
 
     private static String line(ReportedAlarm seen) {
@@ -94,67 +77,28 @@ public final class AlarmCommands implements Subsystem {
     @Override
     public List<DiagnosticFinding> findings() throws ConsoleException {
         return alarms.now().stream()
-                .filter(seen -> !seen.node().isEmpty()
-                        || !omitted.contains(seen.active().alarm().type()))
-                .map(AlarmCommands::finding)
+                .filter(seen -> !seen.node().isEmpty() || !typeOf(seen).checkedByDoctor())
+                .map(this::finding)
                 .toList();
     }
 
-    private static DiagnosticFinding finding(ReportedAlarm seen) {
-        Alarm alarm = seen.active().alarm();
-        String text = seen.description() + " (for "
-                + DurationText.format(seen.active().age()) + ")";
-        return switch (alarm.type()) {
-            case Alarm.QUORUM_LOST ->
-                new DiagnosticFinding(
-                        Layer.CLUSTER,
-                        seen.node().isEmpty()
-                                ? Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES)
-                                : Set.of(),
-                        text,
-                        alarm.remedy());
-            case Alarm.PEER_MISSING,
-                    Alarm.SITE_NOT_REDUNDANT,
-                    Alarm.SITE_LABEL_MISSING,
-                    Alarm.SITE_NOT_REJOINED,
-                    Alarm.WITNESS_LOG_FULL,
-                    Alarm.PEER_DOUBLE,
-                    Alarm.PEER_CLONED,
-                    Alarm.LINK_BROKEN,
-                    Alarm.RESTART_BLOCKED,
-                    Alarm.HISTORY_FORKED,
-                    Alarm.VERSIONS_MIXED,
-                    Alarm.CLUSTER_CERTIFICATE_NOT_RENEWED,
-                    Alarm.PEER_DRAINING -> new DiagnosticFinding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
-            case Alarm.BRIDGE_REFUSED, Alarm.POOL_UNAVAILABLE ->
-                new DiagnosticFinding(Layer.LOGIN, Set.of(HealthCheckCategory.BRIDGES), text, alarm.remedy());
-            case Alarm.CERTIFICATE_ENDING,
-                    Alarm.CERTIFICATE_NAME_MISSING,
-                    Alarm.CERTIFICATE_NOT_RENEWED,
-                    Alarm.CERTIFICATE_REFUSED ->
-                new DiagnosticFinding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
-            case Alarm.SECRET_UNUSABLE, Alarm.SECRET_AMBIGUOUS, Alarm.SECRET_GUESSABLE ->
-                new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());
-            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED ->
-                new DiagnosticFinding(Layer.SERVICE, Set.of(), text, alarm.remedy());
-            case Alarm.ADDRESS_UNUSABLE -> new DiagnosticFinding(Layer.ADDRESS, Set.of(), text, alarm.remedy());
-            case Alarm.DISK_FULL,
-                    Alarm.DISK_STALLED,
-                    Alarm.THREAD_STUCK,
-                    Alarm.STORE_FAILED,
-                    Alarm.STORE_INCOMPLETE,
-                    Alarm.STORE_FULL,
-                    Alarm.DESCRIPTORS_USED,
-                    Alarm.CLOCK_OFF,
-                    Alarm.CLOCK_JUMPED,
-                    Alarm.STORE_TIME_AHEAD,
-                    Alarm.BUDGET_EXHAUSTED,
-                    Alarm.OVERLOADED,
-                    Alarm.HOST_STARVED,
-                    Alarm.LIMIT_REACHED,
-                    Alarm.TASK_FAILING -> new DiagnosticFinding(Layer.MACHINE, Set.of(), text, alarm.remedy());
-            default -> new DiagnosticFinding(Layer.LOGIN, Set.of(), text, alarm.remedy());
-        };
+    /** A member with a later release can report a type that this node does not know. */
+    private Capability.AlarmType typeOf(ReportedAlarm seen) {
+        String type = seen.active().alarm().type();
+        return types.getOrDefault(type, new Capability.AlarmType(type, "", Layer.LOGIN, Set.of(), false));
+    }
+
+    private DiagnosticFinding finding(ReportedAlarm seen) {
+        Capability.AlarmType type = typeOf(seen);
+        // Another node's loss of quorum stops nothing on this one.
+        boolean isHarmless = type.type().equals(ClusterCapability.QUORUM_LOST)
+                && !seen.node().isEmpty();
+        return new DiagnosticFinding(
+                type.layer(),
+                isHarmless ? Set.of() : type.stops(),
+                seen.description() + " (for "
+                        + DurationText.format(seen.active().age()) + ")",
+                seen.active().alarm().remedy());
     }
 
     @Override

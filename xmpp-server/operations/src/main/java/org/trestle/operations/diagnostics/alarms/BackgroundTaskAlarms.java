@@ -24,7 +24,7 @@ public final class BackgroundTaskAlarms implements AlarmTracker.Source {
                 .map(failing -> String.valueOf(failing.getId().getTag(BackgroundTaskHealth.TAG)))
                 .sorted()
                 .map(task -> new Alarm(
-                        Alarm.TASK_FAILING,
+                        AlarmTracker.TASK_FAILING,
                         node + "/" + task,
                         "error",
                         node + ": the background task " + task + " is failing",

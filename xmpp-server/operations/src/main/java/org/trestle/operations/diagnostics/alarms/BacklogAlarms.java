@@ -17,6 +17,8 @@ import org.trestle.server.RecipientBacklog;
  * large backlog, because every alarm notifies the operator. Thread-safe.
  */
 public final class BacklogAlarms implements AlarmTracker.Source {
+    public static final String RECIPIENT_BACKLOG = "xmppRecipientBacklog";
+
     static final int MAX_SERVER_ALARMS = 5;
 
     private final Supplier<Collection<RecipientBacklog>> local;
@@ -52,7 +54,7 @@ public final class BacklogAlarms implements AlarmTracker.Source {
                 .limit(MAX_SERVER_ALARMS);
         return Stream.concat(services.stream().map(this::withOtherNodes), servers)
                 .map(each -> new Alarm(
-                        Alarm.RECIPIENT_BACKLOG,
+                        RECIPIENT_BACKLOG,
                         each.address(),
                         "error",
                         each.name() + " has a lasting backlog: " + each.total().describe(),

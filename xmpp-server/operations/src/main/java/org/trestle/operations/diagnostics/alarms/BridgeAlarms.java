@@ -19,6 +19,9 @@ import org.trestle.operations.sessions.LoginRefusalCause;
 
 /** Raises an alarm for each call bridge or gateway that this node keeps refusing and that is not connected to any node. */
 public final class BridgeAlarms implements AlarmTracker.Source {
+    public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
+    public static final String COMPONENT_REFUSED = "xmppComponentRefused";
+
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
     private final ClusterSessionDirectory directory;
@@ -88,7 +91,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
 
     private static Alarm alarm(String jid, RejectedRequestSummary<LoginRefusalCause> line, boolean gateway) {
         return new Alarm(
-                Alarm.BRIDGE_REFUSED,
+                BRIDGE_REFUSED,
                 jid,
                 "authenticationFailure",
                 (gateway ? "the component " : "the call bridge ") + jid + " at " + line.address() + " cannot connect: "

@@ -8,6 +8,11 @@ import org.trestle.runtime.pki.CertificateProblem;
 
 /** Raises alarms for certificates that expire soon, that clients will reject, or that could not be renewed. */
 public final class CertificateAlarms implements AlarmTracker.Source {
+    public static final String CERTIFICATE_ENDING = "certificateEnding";
+    public static final String CERTIFICATE_REFUSED = "certificateRefused";
+    public static final String CERTIFICATE_NAME_MISSING = "certificateNameMissing";
+    public static final String CERTIFICATE_NOT_RENEWED = "certificateNotRenewed";
+
     private final List<Supplier<List<CertificateProblem>>> all;
 
     /** @param all supplies the certificate problems of each service that presents a certificate */
@@ -25,10 +30,10 @@ public final class CertificateAlarms implements AlarmTracker.Source {
 
     private static String type(CertificateProblem.Kind kind) {
         return switch (kind) {
-            case ENDING -> Alarm.CERTIFICATE_ENDING;
-            case REFUSED -> Alarm.CERTIFICATE_REFUSED;
-            case NAME_MISSING -> Alarm.CERTIFICATE_NAME_MISSING;
-            case NOT_RENEWED -> Alarm.CERTIFICATE_NOT_RENEWED;
+            case ENDING -> CERTIFICATE_ENDING;
+            case REFUSED -> CERTIFICATE_REFUSED;
+            case NAME_MISSING -> CERTIFICATE_NAME_MISSING;
+            case NOT_RENEWED -> CERTIFICATE_NOT_RENEWED;
         };
     }
 }

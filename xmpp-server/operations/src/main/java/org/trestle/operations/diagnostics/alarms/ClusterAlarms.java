@@ -23,11 +23,15 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.operations.cluster.BrokenLinkNotices;
 import org.trestle.operations.cluster.CloneNotices;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.operations.cluster.MissingMemberAdvice;
 import org.trestle.operations.sites.Site;
 
 /** Raises alarms for unreachable members, stalled disks, stuck threads, broken links, duplicate members, clones, two histories and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
+
+    public static final String DISK_STALLED = "diskStalled";
+    public static final String THREAD_STUCK = "threadStuck";
 
     private final Cluster cluster;
     private final MemberStartCommandCache startCommands;
@@ -86,7 +90,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         for (ClusterStatus.Peer peer : status.peers()) {
             if (peer.diskStalled()) {
                 alarms.add(new Alarm(
-                        Alarm.DISK_STALLED,
+                        DISK_STALLED,
                         peer.name(),
                         "error",
                         "a disk of the node " + peer.name() + " makes no progress"
@@ -95,7 +99,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                                 + " and the node recovers by itself when the disk works again"));
             } else if (peer.stuckThread() != null) {
                 alarms.add(new Alarm(
-                        Alarm.THREAD_STUCK,
+                        THREAD_STUCK,
                         peer.name(),
                         "error",
                         "the thread " + peer.stuckThread() + " of the node " + peer.name() + " makes no progress"
@@ -105,7 +109,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
             } else if (isMissing(status, peer)) {
                 MissingMemberAdvice advice = advice(status, peer);
                 alarms.add(new Alarm(
-                        Alarm.PEER_MISSING,
+                        ClusterCapability.PEER_MISSING,
                         peer.name(),
                         advice.reason(),
                         (peer.placement().witness() ? "the witness " : "the node ") + peer.name() + " ("
@@ -115,7 +119,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         }
         for (List<BrokenLink> links : BrokenLinkNotices.byNode(status)) {
             alarms.add(new Alarm(
-                    Alarm.LINK_BROKEN,
+                    ClusterCapability.LINK_BROKEN,
                     BrokenLinkNotices.nameOf(links.get(0).node(), status),
                     "error",
                     BrokenLinkNotices.describe(links, status),
@@ -127,7 +131,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
 
     private static Alarm quorumLost(String cause, String remedy) {
         return new Alarm(
-                Alarm.QUORUM_LOST,
+                ClusterCapability.QUORUM_LOST,
                 "",
                 "serviceUnavailable",
                 "this node has no quorum and refuses connections: " + cause,
@@ -137,11 +141,12 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     private static void addCopies(ClusterStatus status, List<Alarm> alarms) {
         HistoryFork fork = status.fork();
         if (fork != null) {
-            alarms.add(new Alarm(Alarm.HISTORY_FORKED, "cluster", "error", fork.describe(), HistoryFork.REMEDY));
+            alarms.add(new Alarm(
+                    ClusterCapability.HISTORY_FORKED, "cluster", "error", fork.describe(), HistoryFork.REMEDY));
         }
         for (Clone clone : status.clones()) {
             alarms.add(new Alarm(
-                    Alarm.PEER_CLONED,
+                    ClusterCapability.PEER_CLONED,
                     CloneNotices.nameOf(clone, status),
                     "error",
                     CloneNotices.describe(clone, status),
@@ -198,7 +203,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
             if (other != null) {
                 ClusterStatus.Peer gone = peer.up() ? other : peer;
                 alarms.add(new Alarm(
-                        Alarm.PEER_DOUBLE,
+                        ClusterCapability.PEER_DOUBLE,
                         gone.id().value(),
                         "error",
                         peer.cluster() + " is a member twice, as " + other.id() + " and " + peer.id()

@@ -16,6 +16,8 @@ import org.trestle.protocol.call.BridgeRates;
  * counts that many people behind one address share; {@link ResourceBudgetAlarms} covers the totals of the node.
  */
 public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
+    public static final String LIMIT_REACHED = "limitReached";
+
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(5);
 
     /**
@@ -136,7 +138,7 @@ public final class ConfiguredLimitAlarms implements AlarmTracker.Source {
 
     private Alarm alarm(String limit, String refused, String remedy) {
         return new Alarm(
-                Alarm.LIMIT_REACHED,
+                LIMIT_REACHED,
                 node + "/" + limit,
                 "error",
                 node + ": in the last " + REFUSAL_WINDOW.toMinutes() + " minutes, the limit " + limit + " has refused "

@@ -12,6 +12,9 @@ import org.trestle.runtime.console.DiagnosticFinding;
 
 /** Raises alarms when the host is running out of disk space or file descriptors. */
 public final class HostAlarms implements AlarmTracker.Source {
+    public static final String DISK_FULL = "diskFull";
+    public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
+
     private final String node;
     private final Supplier<HostResources> hostResources;
 
@@ -24,7 +27,7 @@ public final class HostAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         HostResources now = hostResources.get();
-        return Stream.of(alarm(Alarm.DISK_FULL, now.disk()), alarm(Alarm.DESCRIPTORS_USED, now.descriptors()))
+        return Stream.of(alarm(DISK_FULL, now.disk()), alarm(DESCRIPTORS_USED, now.descriptors()))
                 .filter(Objects::nonNull)
                 .toList();
     }

@@ -9,6 +9,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.operations.cluster.ClusterCapability;
 
 /** Raises an alarm for an upgrade that has not been completed. The time counts from when this process first noticed it. */
 public final class MixedVersionAlarms implements AlarmTracker.Source {
@@ -47,7 +48,7 @@ public final class MixedVersionAlarms implements AlarmTracker.Source {
                 .map(ClusterStatus.Peer::name)
                 .collect(Collectors.joining(", "));
         return List.of(new Alarm(
-                Alarm.VERSIONS_MIXED,
+                ClusterCapability.VERSIONS_MIXED,
                 "cluster",
                 "error",
                 "an upgrade is unfinished, so the cluster stays at feature level " + level + " instead of " + highest,

@@ -8,6 +8,8 @@ import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
 /** Raises an alarm while the {@link OverloadReporter} reports an overload, unless a starved host explains it. */
 public final class OverloadAlarms implements AlarmTracker.Source {
+    public static final String OVERLOADED = "overloaded";
+
     private final String node;
     private final MeterRegistry registry;
 
@@ -24,7 +26,7 @@ public final class OverloadAlarms implements AlarmTracker.Source {
         }
         return List.of(
                 new Alarm(
-                        Alarm.OVERLOADED,
+                        OVERLOADED,
                         node,
                         "error",
                         node

@@ -18,6 +18,8 @@ import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
  * is reached.
  */
 public final class ResourceBudgetAlarms implements AlarmTracker.Source {
+    public static final String BUDGET_EXHAUSTED = "budgetExhausted";
+
     private static final int ALARM_PERCENT = 80;
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(1);
 
@@ -46,7 +48,7 @@ public final class ResourceBudgetAlarms implements AlarmTracker.Source {
                     resource, meters.sum(ResourceBudget.REFUSED_METER, ResourceBudget.TAG, resource.id()));
             if (refusing || (limit > 0 && used * 100.0 >= (double) limit * ALARM_PERCENT)) {
                 alarms.add(new Alarm(
-                        Alarm.BUDGET_EXHAUSTED,
+                        BUDGET_EXHAUSTED,
                         node + "/" + resource.id(),
                         "error",
                         node + ": the budget for " + resource.description()

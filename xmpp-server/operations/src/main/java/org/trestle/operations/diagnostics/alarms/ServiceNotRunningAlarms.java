@@ -7,9 +7,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.feature.turn.TurnCapability;
 
 /** Raises an alarm if XMPP is disabled on this node, or if its TURN relay is enabled but not running. */
 public final class ServiceNotRunningAlarms implements AlarmTracker.Source {
+    public static final String XMPP_DISABLED = "xmppDisabled";
+
     private final String node;
     private final BooleanSupplier xmpp;
     private final Supplier<@Nullable String> relay;
@@ -30,7 +33,7 @@ public final class ServiceNotRunningAlarms implements AlarmTracker.Source {
         List<Alarm> alarms = new ArrayList<>();
         if (!xmpp.getAsBoolean()) {
             alarms.add(new Alarm(
-                    Alarm.XMPP_DISABLED,
+                    XMPP_DISABLED,
                     node,
                     "serviceUnavailable",
                     "XMPP is disabled on " + node,
@@ -39,7 +42,7 @@ public final class ServiceNotRunningAlarms implements AlarmTracker.Source {
         String reason = relay.get();
         if (reason != null) {
             alarms.add(new Alarm(
-                    Alarm.RELAY_STOPPED,
+                    TurnCapability.RELAY_STOPPED,
                     node,
                     "serviceUnavailable",
                     node + ": " + reason,

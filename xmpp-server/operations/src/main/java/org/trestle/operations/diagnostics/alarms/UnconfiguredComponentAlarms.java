@@ -78,7 +78,7 @@ final class UnconfiguredComponentAlarms {
     private static Alarm alarm(RejectedRequestSummary<LoginRefusalCause> line) {
         String identity = identity(line);
         return new Alarm(
-                Alarm.COMPONENT_REFUSED,
+                BridgeAlarms.COMPONENT_REFUSED,
                 identity,
                 "authenticationFailure",
                 "a call bridge cannot connect (" + identity + "): " + line.detail(),

@@ -34,6 +34,8 @@ public record AddressChecks(
         Supplier<List<String>> relayProblems,
         Supplier<List<String>> xmppProblems)
         implements Subsystem, AlarmTracker.Source {
+    public static final String ADDRESS_UNUSABLE = "addressUnusable";
+
     private static final int MAX_LISTED_ADDRESSES = 8;
 
     @Override
@@ -122,7 +124,7 @@ public record AddressChecks(
         return problems().stream()
                 .limit(1)
                 .map(problem -> new Alarm(
-                        Alarm.ADDRESS_UNUSABLE,
+                        ADDRESS_UNUSABLE,
                         node.name(),
                         "serviceUnavailable",
                         node.name() + ": " + problem.description(),

@@ -2,8 +2,8 @@ package org.trestle.operations.diagnostics.doctor;
 
 import java.util.List;
 import java.util.Set;
-import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.Subsystem;
@@ -22,7 +22,7 @@ public record WitnessChecks(List<AlarmTracker.Source> alarms) implements Subsyst
                 .flatMap(source -> source.now().stream())
                 .map(alarm -> new DiagnosticFinding(
                         DiagnosticFinding.Layer.CLUSTER,
-                        alarm.type().equals(Alarm.QUORUM_LOST)
+                        alarm.type().equals(ClusterCapability.QUORUM_LOST)
                                 ? Set.of(HealthCheckCategory.LOGINS, HealthCheckCategory.BRIDGES)
                                 : Set.of(),
                         alarm.description(),

@@ -19,6 +19,8 @@ import org.trestle.xmpp.endpoint.admission.OverloadReporter;
 
 /** Samples the {@link HostUsage} on its own thread, and raises an alarm for a {@link Starvation} that lasts or slows down senders. */
 public final class StarvationMonitor implements AlarmTracker.Source, AutoCloseable {
+    public static final String HOST_STARVED = "hostStarved";
+
     /** A whole sample fits into the five seconds after which the {@link OverloadReporter} names a cause. */
     private static final Duration INTERVAL = Duration.ofMillis(2500);
 
@@ -97,11 +99,7 @@ public final class StarvationMonitor implements AlarmTracker.Source, AutoCloseab
             return List.of();
         }
         return List.of(new Alarm(
-                Alarm.HOST_STARVED,
-                node,
-                "error",
-                node + " is starved by its host: " + cause.description(),
-                cause.remedy()));
+                HOST_STARVED, node, "error", node + " is starved by its host: " + cause.description(), cause.remedy()));
     }
 
     @Override

@@ -308,7 +308,7 @@ final class AlarmTrackerTest implements Timers {
         };
         AlarmTracker alarms = new AlarmTracker(List.of(broken, () -> List.of(alarm)), this);
         assertEquals(
-                List.of(Alarm.TASK_FAILING, "type"),
+                List.of(AlarmTracker.TASK_FAILING, "type"),
                 alarms.active().stream().map(each -> each.alarm().type()).toList());
     }
 

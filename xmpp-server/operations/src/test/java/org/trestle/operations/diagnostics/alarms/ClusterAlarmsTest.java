@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.operations.cluster.ClusterCapability;
 
 /** A member that its service manager restarts in vain answers for a moment each time, but stays missing. */
 final class ClusterAlarmsTest {
@@ -56,7 +57,7 @@ final class ClusterAlarmsTest {
 
     private List<String> missing() {
         return alarms.now().stream()
-                .filter(alarm -> alarm.type().equals(Alarm.PEER_MISSING))
+                .filter(alarm -> alarm.type().equals(ClusterCapability.PEER_MISSING))
                 .map(Alarm::description)
                 .toList();
     }

@@ -29,6 +29,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
+import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.operations.diagnostics.alarms.notify.ReportedAlarm.Phase;
 
 /**
@@ -146,7 +147,7 @@ public final class AlarmNotifier implements AutoCloseable {
         for (ActiveAlarm each : active.values()) {
             if (isPersistent(each)
                     && cluster.tables().get(TABLE, each.id()) == null
-                    && !each.alarm().type().equals(Alarm.QUORUM_LOST)) {
+                    && !each.alarm().type().equals(ClusterCapability.QUORUM_LOST)) {
                 record(each.id(), Change.ABSENT, each.alarm(), Phase.SENDING_BEGIN);
             }
         }
@@ -226,7 +227,9 @@ public final class AlarmNotifier implements AutoCloseable {
 
     /** While this node has no quorum, the leader may have taken over its alarms. Called on any thread. */
     private boolean maySend(AlarmNotification notice) {
-        return !closed && (notice.alarm().type().equals(Alarm.QUORUM_LOST) || (cluster.serving() && owns(notice.id())));
+        return !closed
+                && (notice.alarm().type().equals(ClusterCapability.QUORUM_LOST)
+                        || (cluster.serving() && owns(notice.id())));
     }
 
     private boolean owns(String id) {
@@ -240,11 +243,11 @@ public final class AlarmNotifier implements AutoCloseable {
      * alarms are not sent while the quorum is lost, because they are only consequences of that loss.
      */
     private void reportQuorum(Collection<ActiveAlarm> active) {
-        Alarm cleared =
-                new Alarm(Alarm.QUORUM_LOST, "", "none", node + " has regained quorum and accepts connections", "");
+        Alarm cleared = new Alarm(
+                ClusterCapability.QUORUM_LOST, "", "none", node + " has regained quorum and accepts connections", "");
         String id = AlarmTracker.id(cleared);
         ActiveAlarm lost = active.stream()
-                .filter(each -> each.alarm().type().equals(Alarm.QUORUM_LOST))
+                .filter(each -> each.alarm().type().equals(ClusterCapability.QUORUM_LOST))
                 .findFirst()
                 .orElse(null);
         if (!quorumLossReported && lost != null && isPersistent(lost)) {

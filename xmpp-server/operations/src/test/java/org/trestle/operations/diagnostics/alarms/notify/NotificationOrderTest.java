@@ -34,10 +34,12 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.outbound.WebhookRefusedException;
+import org.trestle.operations.cluster.ClusterCapability;
 
 /** Two nodes see the same alarms, and notify one receiver in simulated time. */
 final class NotificationOrderTest {
-    private static final Alarm QUORUM = new Alarm(Alarm.QUORUM_LOST, "", "error", "no quorum", "start the nodes");
+    private static final Alarm QUORUM =
+            new Alarm(ClusterCapability.QUORUM_LOST, "", "error", "no quorum", "start the nodes");
 
     @TempDir
     Path directory;
