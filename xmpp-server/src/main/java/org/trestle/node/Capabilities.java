@@ -84,7 +84,6 @@ import org.trestle.store.postgres.PostgresAdministration;
  */
 public final class Capabilities {
     static final List<Entry<?>> LIST = List.of(
-            capability(CoreLimits.DECLARATION),
             capability(CoreSecrets.DECLARATION, (node, core) -> core.runtime.cluster.certificates()),
 
             // The features on which others build.

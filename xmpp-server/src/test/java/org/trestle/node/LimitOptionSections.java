@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.trestle.base.budget.Limit;
@@ -7,14 +8,20 @@ import org.trestle.base.budget.LimitOverrides;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.RateLimit;
+import org.trestle.testing.GeneratedPage;
 
 /** Generates the sections of {@code reference.conf} with the options of the declared limits. */
 final class LimitOptionSections {
     private LimitOptionSections() {}
 
-    static List<String> generate() {
-        List<Limit> limits =
-                Capabilities.limits().stream().filter(Limit::hasGeneratedOption).toList();
+    /** @param committed the present file, in whose order the options stay */
+    static List<String> generate(String committed) {
+        String sections = committed.substring(committed.indexOf("\n  rates {"));
+        List<Limit> limits = Capabilities.limits().stream()
+                .filter(Limit::hasGeneratedOption)
+                .sorted(Comparator.comparingInt(
+                        limit -> GeneratedPage.positionIn(sections, "\n    " + limit.id() + " = ")))
+                .toList();
         return List.of(
                 """
                 # Each rate limit has a burst, and the time in which a used burst returns. A call bridge reads its rates from its own file.

@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,8 +17,6 @@ import java.util.stream.Stream;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.HeapPlan;
 import org.trestle.base.budget.Limit;
-import org.trestle.base.budget.LimitedRate;
-import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.PrincipalClass;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.testing.GeneratedPage;
@@ -53,7 +52,7 @@ final class LimitsPage {
 
     private LimitsPage() {}
 
-    static GeneratedPage generate(List<DeclaredHandler> handlers, List<HttpRoute> routes) {
+    static GeneratedPage generate(List<DeclaredHandler> handlers, List<HttpRoute> routes) throws IOException {
         GeneratedPage page = new GeneratedPage("limits.md", "Limits", """
                 A node charges all work to a *principal*, by what the work costs: a read is charged the data that it loads and the time that
                 it takes, not the size of the request. [Limits by feature](#limits-by-feature) has the sizes and counts of each feature.
@@ -92,12 +91,12 @@ final class LimitsPage {
                 .map(mib -> new HeapPlan(mib << 20))
                 .toList();
         page.row("Budget", "Limits", "Set by", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
-        for (LimitedResource resource : Capabilities.budgets()) {
-            page.row(Stream.concat(
-                            Stream.of("`" + resource.id() + "`", resource.description(), setting(resource)),
-                            plans.stream().map(plan -> mebibytes(resource.heapBytes(plan))))
-                    .toArray(String[]::new));
-        }
+        page.rowsInCommittedOrder(Capabilities.budgets().stream()
+                .map(resource -> Stream.concat(
+                                Stream.of("`" + resource.id() + "`", resource.description(), setting(resource)),
+                                plans.stream().map(plan -> mebibytes(resource.heapBytes(plan))))
+                        .toArray(String[]::new))
+                .toList());
         page.row(Stream.concat(
                         Stream.of("**Total**", "", ""),
                         plans.stream()
@@ -110,14 +109,15 @@ final class LimitsPage {
                 `rate_refused_total`, and raises the alarm `limitReached`, which names the setting.
                 """);
         page.row("Set by", "Counted", "Burst", "Refill time", "At the limit");
-        for (LimitedRate rate : Limit.select(LimitedRate.class, Capabilities.limits())) {
-            page.row(
+        page.rowsInCommittedOrder(Capabilities.rates().stream()
+                .map(rate -> new String[] {
                     setting(rate),
                     rate.description(),
                     amount(rate.defaultLimit().burst()),
                     time(rate.defaultLimit().period()),
-                    rate.refusal() + (rate.raisesAlarm() ? "" : " No alarm."));
-        }
+                    rate.refusal() + (rate.raisesAlarm() ? "" : " No alarm.")
+                })
+                .toList());
         page.section("Limits without a share per principal").text("""
                 These limits protect accounts from free identities, but do not divide the remainder evenly.
                 """);

@@ -173,7 +173,7 @@ final class ReferencePagesTest {
                 .findFirst()
                 .orElseThrow();
         String expected = Files.readString(file);
-        List<String> sections = new ArrayList<>(LimitOptionSections.generate());
+        List<String> sections = new ArrayList<>(LimitOptionSections.generate(expected));
         Capabilities.declarations().forEach(capability -> sections.addAll(capability.optionSections()));
         for (String section : sections) {
             String opening = section.lines()

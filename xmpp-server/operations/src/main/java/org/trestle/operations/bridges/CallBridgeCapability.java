@@ -8,6 +8,7 @@ import org.trestle.operations.xmpp.CallBridgeCommands;
 import org.trestle.operations.xmpp.XmppSections;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Declares the call bridges that may connect, with their instances, handovers and pools. */
 public final class CallBridgeCapability {
@@ -33,6 +34,7 @@ public final class CallBridgeCapability {
             .alarm(
                     BridgeAlarms.COMPONENT_REFUSED,
                     "A component that matches no configured call bridge is refused repeatedly. The alarm ends when that bridge is added, or when the component has missed three attempts, at most 10 minutes after the last.")
+            .limits(() -> List.of(SessionBudgets.CALL_PLACEMENTS))
             .build();
 
     private CallBridgeCapability() {}

@@ -2,13 +2,16 @@ package org.trestle.operations.cluster;
 
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
+import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.ClusterCertificates;
 import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.Membership;
+import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.bus.FrameMemoryBudget;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.pki.PkiFileResolver;
@@ -123,6 +126,15 @@ public final class ClusterCapability {
                     ClusterCertificateAlarms.CLUSTER_CERTIFICATE_NOT_RENEWED,
                     Layer.CLUSTER,
                     "The cluster's CA or a certificate between members expires within a year, or a member has missed a rotation of the CA.")
+            .limits(() -> List.of(
+                    StateBudgets.STATE,
+                    StateBudgets.STATE_MESSAGES,
+                    StateBudgets.STATE_ACCOUNT_DATA,
+                    StateBudgets.STATE_SESSIONS,
+                    StateBudgets.STATE_ACCOUNTS,
+                    StateBudgets.STATE_SETTINGS,
+                    StateBudgets.STATE_ROOMS,
+                    FrameMemoryBudget.BUS_FRAMES))
             .build();
 
     private ClusterCapability() {}

@@ -1,10 +1,13 @@
 package org.trestle.operations.store;
 
+import java.util.List;
 import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.store.postgres.PostgresAdminOperations;
 import org.trestle.store.postgres.PostgresSettings;
+import org.trestle.store.replica.ReadAccounting;
+import org.trestle.store.replica.WriteQuotas;
 
 /** Declares the store of archives and profiles, and its external database. */
 public final class StoreCapability {
@@ -51,6 +54,12 @@ public final class StoreCapability {
             .alarm(
                     PostgresCommands.DATABASE_UNAVAILABLE,
                     "A node cannot use the archives' PostgreSQL database. Chat continues, but older history cannot be read.")
+            .limits(() -> List.of(
+                    WriteQuotas.STORE,
+                    ReadAccounting.STORE_READS,
+                    ReadAccounting.STORE_READ_BYTES,
+                    WriteQuotas.ARCHIVED_BYTES,
+                    WriteQuotas.REPLACED_ITEM_BYTES))
             .build();
 
     private StoreCapability() {}

@@ -1,6 +1,9 @@
 package org.trestle.operations.syslog;
 
+import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.net.peer.PeerLogLimiter;
+import org.trestle.runtime.logs.LogLimiter;
 
 /** Registers the commands that show the log and forward it to syslog servers. */
 public final class SyslogCapability {
@@ -13,6 +16,11 @@ public final class SyslogCapability {
                     "log.dropped",
                     "Log lines dropped because standard output, a log file or a syslog server was blocked or too slow.")
             .metric("log.suppressed", "Log lines suppressed by the rate limit.")
+            .limits(() -> List.of(
+                    LogLimiter.LOG_WARNINGS,
+                    LogLimiter.LOG_INFO_LINES,
+                    LogLimiter.LOG_DEBUG_LINES,
+                    PeerLogLimiter.PEER_LOG_LINES))
             .build();
 
     private SyslogCapability() {}

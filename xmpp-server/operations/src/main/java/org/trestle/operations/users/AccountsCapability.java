@@ -2,6 +2,7 @@ package org.trestle.operations.users;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.feature.devices.UserAccessCommands;
 import org.trestle.operations.xmpp.AccountSections;
 import org.trestle.operations.xmpp.AdminCommands;
@@ -41,6 +42,12 @@ public final class AccountsCapability {
                     "Time from the start of a successful login or resumption until the client had its session, including the wait for admission.")
             .metric("xmpp.login.forgotten", "Counts of failed logins evicted because their table was full.")
             .metric("xmpp.login.refused", "Logins refused by a rate limit, by `limit`.")
+            .limits(() -> List.of(
+                    AttemptLimits.FAILED_LOGINS_PER_NETWORK,
+                    AttemptLimits.FAILED_LOGINS_PER_PAIR,
+                    AttemptLimits.FAILED_LOGINS_PER_ACCOUNT,
+                    AttemptLimits.REPEATED_FAILED_LOGINS,
+                    AttemptLimits.FAILED_PASSWORD_CHECKS))
             .build();
 
     private AccountsCapability() {}

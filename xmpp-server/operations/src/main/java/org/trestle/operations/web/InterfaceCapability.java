@@ -2,6 +2,7 @@ package org.trestle.operations.web;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.runtime.console.Subsystem;
 
 /** Declares the interfaces through which other hosts reach the commands and routes: HTTPS, the edge tunnels, the shared port and SSH. */
@@ -14,6 +15,7 @@ public final class InterfaceCapability {
             .metric("web.contents", "Bytes of large HTTP request bodies held in memory.")
             .metric("web.events", "Events of the HTTP server, by `event`.")
             .metric("web.unanswered", "HTTP requests that have not been answered yet.")
+            .limits(() -> List.of(ConnectionResourceBudgets.HTTP_CONNECTIONS))
             .build();
 
     private InterfaceCapability() {}

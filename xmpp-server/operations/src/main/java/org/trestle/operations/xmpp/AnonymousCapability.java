@@ -3,6 +3,7 @@ package org.trestle.operations.xmpp;
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
 
 /** Declares anonymous logins, and the addresses that anonymous users and guests may reach. */
 public final class AnonymousCapability {
@@ -12,6 +13,8 @@ public final class AnonymousCapability {
                     node -> new AnonymousLoginCommands(node.cluster(), node.settings()))
             .commands(ReachCommands::definitions, node -> new ReachCommands(node.cluster(), node.settings()))
             .settings(() -> List.of(XmppSections.reach()))
+            .limits(() ->
+                    List.of(AnonymousLoginLimiter.ANONYMOUS_LOGINS_PER_NETWORK, AnonymousLoginLimiter.ANONYMOUS_LOGINS))
             .build();
 
     private AnonymousCapability() {}

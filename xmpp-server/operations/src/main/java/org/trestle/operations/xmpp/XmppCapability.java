@@ -1,12 +1,19 @@
 package org.trestle.operations.xmpp;
 
+import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
+import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.cluster.api.Membership;
+import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.admission.PendingConnections;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.http.WebSocketMessageAssembler;
 import org.trestle.operations.diagnostics.alarms.BacklogAlarms;
 import org.trestle.operations.diagnostics.alarms.OverloadAlarms;
 import org.trestle.operations.diagnostics.alarms.ServiceNotRunningAlarms;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Declares the XMPP service of a node: its streams, sessions and routing. */
 public final class XmppCapability {
@@ -78,6 +85,19 @@ public final class XmppCapability {
             .alarm(
                     BacklogAlarms.RECIPIENT_BACKLOG,
                     "Stanzas have waited for 10 s for a component or a service account, or 64 KiB of them for another server. `about` is the recipient's address.")
+            .limits(() -> List.of(
+                    SessionBudgets.SESSION_MEMORY,
+                    SessionBudgets.SESSION_OUTPUT,
+                    SessionBudgets.SESSION_REPLICAS,
+                    SessionBudgets.ROUTING_QUEUES,
+                    SessionBudgets.PRESENCE_TRACKING,
+                    ConnectionResourceBudgets.INPUT_BUFFERS,
+                    ConnectionResourceBudgets.UNREAD_RESPONSES,
+                    ConcurrentHandshakeLimiter.HANDSHAKES,
+                    PendingConnections.PENDING_CONNECTIONS,
+                    SessionBudgets.SESSIONS,
+                    RequestCostLimiter.REQUEST_UNITS,
+                    WebSocketMessageAssembler.WEBSOCKET_CONTROL_FRAMES))
             .build();
 
     private XmppCapability() {}

@@ -27,6 +27,7 @@ import org.trestle.feature.calls.live.SilentCallCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.protocol.call.BridgeRates;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
 import org.trestle.xmpp.handover.CallRecordStore;
@@ -84,7 +85,13 @@ public final class CallsCapability {
                     CallRates.GUESTS_PER_NETWORK,
                     CallRates.GUESTS_PER_EDGE,
                     CallRates.TICKET_REQUESTS,
-                    CallRates.OWN_SPACE_REQUESTS))
+                    CallRates.OWN_SPACE_REQUESTS,
+                    // The packaged call bridge applies these rates in its own process.
+                    BridgeRates.BRIDGE_STANZAS,
+                    BridgeRates.BRIDGE_INVALID_REQUESTS,
+                    BridgeRates.CALL_BROADCASTS,
+                    BridgeRates.CALL_CHAT_BYTES,
+                    BridgeRates.CALL_OUTPUT_IN_BACKLOG))
             .build();
 
     private CallsCapability() {}
