@@ -19,7 +19,9 @@ import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.feature.push.PushCapability;
+import org.trestle.operations.users.AccountsCapability;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
@@ -100,12 +102,21 @@ final class CapabilitiesTest {
     }
 
     @Test
+    void theTestsOfLowerModulesUseTablesAsTheyAreDeclared() {
+        TableCatalog declared = Capabilities.catalog();
+        for (String table : TestTables.CATALOG.names()) {
+            assertEquals(declared.kindOf(table), TestTables.CATALOG.kindOf(table), table);
+        }
+    }
+
+    @Test
     void aTableHasOneOwner() {
         Capability<?> second =
                 Capability.builder().table("users", TableKind.LIVE_STATE).build();
 
-        IllegalArgumentException refused =
-                assertThrows(IllegalArgumentException.class, () -> Capability.catalogOf(List.of(second)));
+        IllegalArgumentException refused = assertThrows(
+                IllegalArgumentException.class,
+                () -> Capability.catalogOf(List.of(AccountsCapability.DECLARATION, second)));
         assertEquals("the replicated table \"users\" is declared twice", refused.getMessage());
     }
 }

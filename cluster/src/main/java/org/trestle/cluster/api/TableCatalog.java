@@ -16,71 +16,15 @@ import org.jspecify.annotations.Nullable;
  * is missing here, so a new table cannot be used until its behavior in a backup has been decided.
  */
 public final class TableCatalog {
-    /** The tables of the cluster, the accounts and the XMPP core. Each capability declares its own. */
+    /** The tables that describe the cluster and its nodes, and the settings that all capabilities share. Each capability declares its own. */
     public static final TableCatalog CORE = new TableCatalog(
             Map.ofEntries(
-                    // Tables that describe the cluster and its nodes.
                     Map.entry("cluster", LIVE_STATE),
                     Map.entry(".staged", LIVE_STATE),
                     Map.entry(LatestStoreWritePosition.TABLE, LIVE_STATE),
-                    Map.entry("draining", LIVE_STATE),
                     Map.entry(".public-names", LIVE_STATE),
                     Map.entry(".migrations", DURABLE_STATE),
-                    // The progress of a restore, and the accounts and rooms whose stored data a rollback has yet to
-                    // restore.
-                    Map.entry(".restore", LIVE_STATE),
-                    Map.entry("of-account.restoring", LIVE_STATE),
-                    Map.entry("of-room.restoring", LIVE_STATE),
-                    Map.entry("settings", CONFIGURATION),
-                    Map.entry("store-limits", CONFIGURATION),
-                    // This table holds the connection settings of the external database in which records (bulk data)
-                    // are
-                    // stored. It is not backed up: a backup contains the records themselves, and a restored cluster
-                    // must not
-                    // write to the original cluster's database.
-                    Map.entry("store-database", LIVE_STATE),
-                    Map.entry("domains", CONFIGURATION),
-                    Map.entry("older-api", CONFIGURATION),
-
-                    // ACME certificates are DURABLE_STATE, so rolling back to a backup leaves them unchanged. The
-                    // certificate
-                    // in the backup might have expired.
-                    Map.entry(".acme", DURABLE_STATE),
-                    Map.entry(".acme-challenges", LIVE_STATE),
-
-                    // Tables of operator accounts, call bridges and other components.
-                    Map.entry("operators", CONFIGURATION),
-                    Map.entry("operators.ssh", CONFIGURATION),
-                    Map.entry(".page-sessions", LIVE_STATE),
-                    Map.entry("callbridges", CONFIGURATION),
-                    Map.entry("callbridge-grants", CONFIGURATION),
-                    Map.entry("callbridge-handover", CONFIGURATION),
-                    Map.entry("callbridge-pools", CONFIGURATION),
-                    Map.entry("callbridge-drains", LIVE_STATE),
-                    Map.entry("components", CONFIGURATION),
-                    Map.entry("connector-leases", LIVE_STATE),
-                    Map.entry("bridge-calls", LIVE_STATE),
-                    Map.entry("bridge-placements", LIVE_STATE),
-                    Map.entry("bridge-call-ids", LIVE_STATE),
-                    Map.entry("bridge-homes", LIVE_STATE),
-                    Map.entry("bridge-health", LIVE_STATE),
-
-                    // Tables of user accounts and their data.
-                    Map.entry(".auth", CONFIGURATION),
-                    Map.entry("users", CONFIGURATION),
-                    Map.entry(".deleted-names", DURABLE_STATE),
-                    Map.entry("of-account.other-form", CONFIGURATION),
-                    Map.entry("of-account.standing", CONFIGURATION),
-                    Map.entry("of-account.fast-tokens", LIVE_STATE),
-                    Map.entry("of-account.replaced-passwords", LIVE_STATE),
-                    Map.entry("of-account.guest-bridge", LIVE_STATE),
-                    // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
-                    Map.entry("of-account.revocations", DURABLE_STATE),
-                    Map.entry("of-account.device-passwords", DURABLE_STATE), // A rollback must not undo a revocation.
-                    Map.entry("of-account.oidc-link", CONFIGURATION),
-                    Map.entry(".oidc-link-guard", LIVE_STATE),
-                    Map.entry("archive-senders", LIVE_STATE),
-                    Map.entry("of-account.reserved-addresses", LIVE_STATE)),
+                    Map.entry("settings", CONFIGURATION)),
             tables -> Set.of());
 
     private final Map<String, TableKind> kinds;

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.sim.TestTables;
 
 @Tag("slow")
 final class JoinDataLossCheckTest {
@@ -23,7 +23,7 @@ final class JoinDataLossCheckTest {
     private static final int MAX_BYTES = (64 << 10) - 256;
 
     private final LocalTables own =
-            new LocalTables(TableCatalog.CORE.withTemporaryOwners(tables -> Set.of("guest@example.com")));
+            new LocalTables(TestTables.CATALOG.withTemporaryOwners(tables -> Set.of("guest@example.com")));
     private final LocalTables cluster = new LocalTables();
     private int requests;
     private JoinDataLossCheck comparison;

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.StateFullException;
-import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.sim.TestTables;
 
 /**
  * Runs a node in its own process with a small heap. The arguments are the data directory, the node number, and one of:
@@ -46,7 +46,7 @@ final class FullStateProcess {
         LoopbackCluster nodes = new LoopbackCluster();
         Path data = Path.of(args[0]);
         ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1]))
-                .withTables(TableCatalog.CORE.with(Map.of("of-account.offline", TableKind.DURABLE_STATE))));
+                .withTables(TestTables.CATALOG.with(Map.of("of-account.offline", TableKind.DURABLE_STATE))));
         nodes.until(() -> node.serving() ? "" : node.status().toString());
         switch (args[2]) {
             case "fill" -> fill(nodes, node, data);

@@ -35,6 +35,7 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.raft.AtomixLogFactory;
+import org.trestle.cluster.sim.TestTables;
 
 /** Starts complete nodes on loopback, each with its own address in 127.0.0.0/8. */
 final class LoopbackCluster implements AutoCloseable {
@@ -102,13 +103,14 @@ final class LoopbackCluster implements AutoCloseable {
     ClusterSettings settings(Path data, int number, Duration lease) {
         String host = address(number).host();
         return new ClusterSettings(
-                data,
-                "n" + number,
-                new InetSocketAddress(host, PORT),
-                new NodeAddress(host, PORT),
-                new NodeAddress(host, 5222),
-                LogTuning.LAN,
-                lease);
+                        data,
+                        "n" + number,
+                        new InetSocketAddress(host, PORT),
+                        new NodeAddress(host, PORT),
+                        new NodeAddress(host, 5222),
+                        LogTuning.LAN,
+                        lease)
+                .withTables(TestTables.CATALOG);
     }
 
     ClusterNode open(ClusterSettings settings) throws Exception {

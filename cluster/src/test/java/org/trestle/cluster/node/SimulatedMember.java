@@ -46,6 +46,7 @@ import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.ReplicatedLogFactory;
 import org.trestle.cluster.log.StateMachine;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
@@ -120,7 +121,7 @@ public final class SimulatedMember implements Cluster {
         state.recordSink(records);
         serving = new NodeAvailabilityTracker(environment.loop);
         ApplyBarrier barrier = new Barrier();
-        tables = new StateMachineTables(state, this::log, barrier);
+        tables = new StateMachineTables(state, this::log, barrier).withCatalog(TestTables.CATALOG);
         directory = new StateMachineSessionDirectory(state, this::log, this::self, barrier);
         standbys = new StandbySelector(state, tables, this::self);
         log = engine.open(start, state, raftSuspension::isOn, controlTimers);

@@ -20,7 +20,8 @@ public final class LocalNode {
     private final ClusterState state = new ClusterState();
     private final LocalLog log = new LocalLog(SELF, state);
     private final ApplyBarrier alone = index -> CompletableFuture.completedFuture(null);
-    private final StateMachineTables tables = new StateMachineTables(state, () -> log, alone);
+    private final StateMachineTables tables =
+            new StateMachineTables(state, () -> log, alone).withCatalog(TestTables.CATALOG);
     private final StateMachineSessionDirectory directory =
             new StateMachineSessionDirectory(state, () -> log, () -> SELF, alone);
     private final MemberCommandSubmitter nodes = new MemberCommandSubmitter(() -> log);

@@ -23,12 +23,12 @@ public final class LocalTables implements Tables {
     private final AtomicReference<Runnable> beforeNextCommit = new AtomicReference<>(() -> {});
 
     public LocalTables() {
-        this(TableCatalog.CORE);
+        this(TestTables.CATALOG);
     }
 
     /** Leaves the node at its feature level, which is 1 for a new one. */
     public LocalTables(LocalNode node) {
-        this(node, TableCatalog.CORE);
+        this(node, TestTables.CATALOG);
     }
 
     public LocalTables(TableCatalog catalog) {

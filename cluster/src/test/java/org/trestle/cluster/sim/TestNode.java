@@ -30,7 +30,8 @@ public final class TestNode {
         this.record = record;
         this.process = process;
         this.transport = transport;
-        this.tables = new StateMachineTables(state, this::log, index -> cluster.everywhere(this, index));
+        this.tables = new StateMachineTables(state, this::log, index -> cluster.everywhere(this, index))
+                .withCatalog(TestTables.CATALOG);
         this.directory =
                 new StateMachineSessionDirectory(state, this::log, this::id, index -> cluster.everywhere(this, index));
         this.nodes = new MemberCommandSubmitter(this::log);

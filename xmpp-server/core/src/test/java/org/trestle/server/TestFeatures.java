@@ -3,6 +3,7 @@ package org.trestle.server;
 import java.util.List;
 import java.util.ServiceLoader;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.ping.PingFeature;
 
@@ -19,6 +20,6 @@ public interface TestFeatures {
     List<Feature> create();
 
     default TableCatalog tables() {
-        return TableCatalog.CORE;
+        return TestTables.CATALOG;
     }
 }

@@ -96,7 +96,7 @@ public final class Capability<P> {
         return new Builder<>();
     }
 
-    /** Returns the catalog of the core's tables and of the tables of these capabilities. */
+    /** Returns the catalog of the cluster's own tables and of the tables of these capabilities. */
     public static TableCatalog catalogOf(List<Capability<?>> capabilities) {
         TableCatalog catalog = TableCatalog.CORE;
         for (Capability<?> capability : capabilities) {

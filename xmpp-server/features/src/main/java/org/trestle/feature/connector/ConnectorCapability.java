@@ -22,6 +22,7 @@ public final class ConnectorCapability {
                     (node, parts) -> new ConnectorCommands(
                             node.cluster(), node.callBridges(), node.config().data(), parts.nodes()))
             .table(MissingComponentAlarms.TABLE, TableKind.LIVE_STATE)
+            .table("connector-leases", TableKind.LIVE_STATE)
             .metric(
                     "xmpp.component.missing",
                     "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name`.")

@@ -1,5 +1,7 @@
 package org.trestle.feature.gateway;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 
@@ -12,6 +14,7 @@ public final class GatewayCapability {
                     node -> new GatewayCommands(
                             node.cluster(), node.callBridges().gateways(), node.settings(), node.random()))
             .settings(GatewayCommands::settings)
+            .table("components", CONFIGURATION)
             .build();
 
     private GatewayCapability() {}

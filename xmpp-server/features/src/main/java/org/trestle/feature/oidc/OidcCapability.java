@@ -2,6 +2,7 @@ package org.trestle.feature.oidc;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.AccessGrant;
@@ -30,6 +31,10 @@ public final class OidcCapability {
             .settings(OidcSections::all)
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
+            .table("of-account.oidc-link", CONFIGURATION)
+            .table(".oidc-link-guard", LIVE_STATE)
+            // A rollback must not undo a revocation.
+            .table("of-account.device-passwords", DURABLE_STATE)
             .secret(StoredSecret.of(
                     "oidc-client",
                     "replace the client secret at the provider, and run \"xmpp oidc set\"; the refresh tokens are useless without it",

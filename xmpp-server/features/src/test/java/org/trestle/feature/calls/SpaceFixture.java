@@ -21,6 +21,7 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.CallAdmission;
@@ -33,8 +34,8 @@ import org.trestle.feature.groups.GroupsCapability;
 
 /** The stores for spaces on a cluster that has only tables and a directory, both in memory. */
 public final class SpaceFixture implements Cluster {
-    private final Tables tables =
-            new LocalTables(Capability.catalogOf(List.of(CallsCapability.DECLARATION, GroupsCapability.DECLARATION)));
+    private final Tables tables = new LocalTables(
+            TestTables.addTo(Capability.catalogOf(List.of(CallsCapability.DECLARATION, GroupsCapability.DECLARATION))));
     private final ClusterSessionDirectory directory = new LocalDirectory();
     private final SecureRandom random = new SecureRandom();
 

@@ -31,6 +31,7 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -41,7 +42,8 @@ import org.trestle.xmpp.stream.LoginListener;
 abstract class SignInFixture implements Timers {
     static final String ALICE = "alice@example.com";
 
-    final LocalTables tables = new LocalTables(Capability.catalogOf(List.of(OidcCapability.DECLARATION)));
+    final LocalTables tables =
+            new LocalTables(TestTables.addTo(Capability.catalogOf(List.of(OidcCapability.DECLARATION))));
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
     final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation, this::now);

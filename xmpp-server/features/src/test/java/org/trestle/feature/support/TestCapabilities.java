@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.feature.devices.DevicesCapability;
 import org.trestle.feature.groups.GroupSections;
 import org.trestle.feature.muc.admin.RoomsCapability;
@@ -25,7 +26,7 @@ import org.trestle.xmpp.feature.Feature;
 public final class TestCapabilities implements TestFeatures {
     public static final List<Capability<?>> ALL = listed();
 
-    public static final TableCatalog TABLES = Capability.catalogOf(ALL);
+    public static final TableCatalog TABLES = TestTables.addTo(Capability.catalogOf(ALL));
 
     private final List<Capability<?>> capabilities;
 
@@ -44,7 +45,7 @@ public final class TestCapabilities implements TestFeatures {
 
     @Override
     public TableCatalog tables() {
-        return Capability.catalogOf(capabilities);
+        return TestTables.addTo(Capability.catalogOf(capabilities));
     }
 
     /** Reads the node's one list from its source, because this module cannot depend on the assembly. */

@@ -1,5 +1,8 @@
 package org.trestle.operations.bridges;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
@@ -25,6 +28,16 @@ public final class CallBridgeCapability {
                     node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))
             .helpAfter("xmpp multi_domain")
             .settings(() -> List.of(XmppSections.callBridges()))
+            .table("callbridges", CONFIGURATION)
+            .table("callbridge-grants", CONFIGURATION)
+            .table("callbridge-handover", CONFIGURATION)
+            .table("callbridge-pools", CONFIGURATION)
+            .table("callbridge-drains", LIVE_STATE)
+            .table("bridge-calls", LIVE_STATE)
+            .table("bridge-placements", LIVE_STATE)
+            .table("bridge-call-ids", LIVE_STATE)
+            .table("bridge-homes", LIVE_STATE)
+            .table("bridge-health", LIVE_STATE)
             .metric("xmpp.components", "Component connections on this node.")
             .alarm(
                     BridgeAlarms.BRIDGE_REFUSED,

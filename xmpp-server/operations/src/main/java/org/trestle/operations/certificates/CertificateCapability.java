@@ -1,5 +1,8 @@
 package org.trestle.operations.certificates;
 
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -25,6 +28,9 @@ public final class CertificateCapability {
                     (node, parts) -> new CertificateUsageCommands(
                             new ClusterQuery(node.cluster()), parts.uses(), parts.queries()))
             .commands(AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
+            // A rollback leaves ACME certificates unchanged, because the one in the backup might have expired.
+            .table(".acme", DURABLE_STATE)
+            .table(".acme-challenges", LIVE_STATE)
             .metric(
                     "certificate.expiry.timestamp.seconds",
                     "Unix time at which a certificate expires, by `use` (node, turn or domain) and `domain`.")

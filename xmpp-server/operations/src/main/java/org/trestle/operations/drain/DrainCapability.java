@@ -1,5 +1,7 @@
 package org.trestle.operations.drain;
 
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -13,6 +15,7 @@ public final class DrainCapability {
             .commands(DrainCommands::definitions, (node, parts) -> new DrainCommands(parts.drain()))
             .commands(RestartSlotCommands::definitions, DrainCapability::restartSlot)
             .commands(SiteDrainCommands::definitions, (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
+            .table("draining", LIVE_STATE)
             .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
             .alarm(
                     DrainAlarms.PEER_DRAINING,

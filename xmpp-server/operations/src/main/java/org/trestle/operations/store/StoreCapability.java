@@ -1,5 +1,8 @@
 package org.trestle.operations.store;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
@@ -20,6 +23,10 @@ public final class StoreCapability {
                     .addSecrets(() -> PostgresSettings.secrets(node.cluster().tables())))
             .settings(() -> Stream.concat(StoreCommands.settings().stream(), PostgresCommands.settings().stream())
                     .toList())
+            .table("store-limits", CONFIGURATION)
+            // The settings of the external database are not backed up. A backup contains the records themselves, and a
+            // restored cluster must not write to the original cluster's database.
+            .table("store-database", LIVE_STATE)
             .metric("store.complete", "1 if this node's copy of the store is complete, otherwise 0.")
             .metric("store.free.bytes", "Free space of the file system that holds the store.")
             .metric("store.missing", "Operations that this node's store has missed and must copy from another node.")

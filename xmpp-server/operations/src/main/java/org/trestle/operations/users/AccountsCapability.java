@@ -1,5 +1,9 @@
 package org.trestle.operations.users;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.attempts.AttemptLimits;
@@ -22,6 +26,16 @@ public final class AccountsCapability {
             .commands(UserGrantCommands::definitions, node -> new UserGrantCommands(node, node.capabilities()))
             .commands(AdminCommands::definitions, node -> new AdminCommands(node.cluster(), node.accounts()))
             .settings(() -> List.of(AccountSections.accounts()))
+            .table(".auth", CONFIGURATION)
+            .table("users", CONFIGURATION)
+            .table(".deleted-names", DURABLE_STATE)
+            .table("of-account.other-form", CONFIGURATION)
+            .table("of-account.standing", CONFIGURATION)
+            .table("of-account.fast-tokens", LIVE_STATE)
+            .table("of-account.replaced-passwords", LIVE_STATE)
+            .table("of-account.guest-bridge", LIVE_STATE)
+            // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
+            .table("of-account.revocations", DURABLE_STATE)
             .access(
                     AccountAccess::grantsOf,
                     "users",

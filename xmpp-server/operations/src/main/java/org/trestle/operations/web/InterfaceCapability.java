@@ -1,5 +1,7 @@
 package org.trestle.operations.web;
 
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
@@ -9,6 +11,7 @@ import org.trestle.runtime.console.Subsystem;
 public final class InterfaceCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .install((node, parts) -> parts.listeners().forEach(node.hooks()::add))
+            .table(".page-sessions", LIVE_STATE)
             .metric("shared.connections", "Connections to the shared port, by `event`.")
             .metric("shared.undecided", "Connections to the shared port whose protocol has not been detected yet.")
             .metric("web.connections", "Open HTTP connections.")

@@ -1,5 +1,7 @@
 package org.trestle.operations.xmpp;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
@@ -12,6 +14,7 @@ public final class DomainCapability {
                     (node, parts) -> new DomainCommands(
                             node.cluster(), node.callBridges(), node.settings(), parts.identities(), parts.xmpp()))
             .settings(() -> List.of(XmppSections.primaryDomain(), XmppSections.domains()))
+            .table("domains", CONFIGURATION)
             .build();
 
     private DomainCapability() {}

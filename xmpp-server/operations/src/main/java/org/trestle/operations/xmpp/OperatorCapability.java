@@ -1,5 +1,7 @@
 package org.trestle.operations.xmpp;
 
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.OperatorAccountStore;
@@ -12,6 +14,7 @@ public final class OperatorCapability {
                     (node, operators) ->
                             new OperatorCommands(node.cluster(), operators, node.accounts(), node.settings()))
             .settings(() -> List.of(AccountSections.operators()))
+            .table("operators", CONFIGURATION)
             .build();
 
     private OperatorCapability() {}

@@ -1,5 +1,7 @@
 package org.trestle.operations.xmpp;
 
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
@@ -30,6 +32,7 @@ public final class XmppCapability {
             .install((node, parts) -> node.hooks()
                     .add(new XmppSubsystem(parts.xmpp(), node.hooks().executor(XmppCommands.class))))
             .settings(XmppSections::policies)
+            .table("of-account.reserved-addresses", LIVE_STATE)
             .metric("xmpp.bind.refused", "Resource bindings refused.")
             .metric("xmpp.endpoint.closed", "Sessions and component connections that the node closed, by `why`.")
             .metric("xmpp.endpoint.full", "Stanzas refused because the recipient's queue was full.")

@@ -38,6 +38,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.LocalLog;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
@@ -240,6 +241,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
             state.recordSink(feed);
             tables = new StateMachineTables(
                             state, StoreCluster.this::logForNextEntry, index -> CompletableFuture.completedFuture(null))
+                    .withCatalog(TestTables.CATALOG)
                     .declaredOnly();
             cluster = (Cluster) Proxy.newProxyInstance(
                     Cluster.class.getClassLoader(),

@@ -12,8 +12,8 @@ import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.sim.TestTables;
 import org.trestle.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.feature.pubsub.model.PubSubConfig;
 import org.trestle.feature.pubsub.model.PubSubNamespaces;
@@ -25,7 +25,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 final class DelegatedAffiliationsTest {
     @Test
     void aGatewaysAffiliationFromAnEarlierReleaseNeedsThePrivilege() {
-        LocalTables tables = new LocalTables(TableCatalog.CORE);
+        LocalTables tables = new LocalTables(TestTables.CATALOG);
         GatewayStore gateways = new ReplicatedCallBridgeStore(tables, new SecureRandom()).gateways();
         gateways.add("sms", Secret.of("secret-of-sms")).toCompletableFuture().join();
         tables.commit(Change.of()
@@ -60,7 +60,7 @@ final class DelegatedAffiliationsTest {
 
     @Test
     void aGatewayDoesNotBorrowThePrivilegeOfItsFirstLabel() {
-        LocalTables tables = new LocalTables(TableCatalog.CORE);
+        LocalTables tables = new LocalTables(TestTables.CATALOG);
         GatewayStore gateways = new ReplicatedCallBridgeStore(tables, new SecureRandom()).gateways();
         gateways.add("sms", Secret.of("one"))
                 .thenCompose(added -> gateways.add("sms.example.org", Secret.of("two")))
