@@ -151,8 +151,7 @@ public final class StanzaDispatcher {
             failoverBuffer.releaseEarlier(now); // The session may have arrived here just now.
         }
         // An ended session stays registered for a while too. If the stanza were rerouted from that session's event
-        // loop,
-        // the sender's next stanza could reach the new session first.
+        // loop, the sender's next stanza could reach the new session first.
         boolean hasEnded = here instanceof ClientSession && here.isClosed();
         if (here == null || hasMoved || hasEnded || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
