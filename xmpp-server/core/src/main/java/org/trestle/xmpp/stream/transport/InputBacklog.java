@@ -118,7 +118,8 @@ final class InputBacklog {
             byte[] idBytes = id.getBytes(StandardCharsets.UTF_8);
             byte[] packed = Arrays.copyOf(idBytes, idBytes.length + child.content().length);
             System.arraycopy(child.content(), 0, packed, idBytes.length, child.content().length);
-            return new Entry(model, packed, idBytes.length, size);
+            // The size assumes that a repeated ID is shared, but this entry has its own copy.
+            return new Entry(model, packed, idBytes.length, size + idBytes.length);
         }
         StartTag shared = new StartTag(tag.namespace(), tag.name(), List.of(attributes), tag.defaultNamespace());
         return new Entry(new Token.Child(shared, child.content()), size);

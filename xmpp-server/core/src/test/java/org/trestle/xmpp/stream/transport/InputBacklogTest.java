@@ -3,6 +3,7 @@ package org.trestle.xmpp.stream.transport;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayDeque;
@@ -44,6 +45,15 @@ final class InputBacklogTest {
         }
         assertNull(backlog.poll());
         assertEquals(0, backlog.bytes());
+    }
+
+    @Test
+    void chargesEveryCopyOfARepeatedId() {
+        StartTag tag = new StartTag("a", "message", List.of(new Attribute("id", "x".repeat(10_000))), "a");
+        for (int i = 0; i < 10; i++) {
+            backlog.add(new Token.Child(tag, new byte[0]));
+        }
+        assertTrue(backlog.bytes() >= 100_000, "charged bytes: " + backlog.bytes());
     }
 
     private Token.Child stanza() {
