@@ -205,7 +205,7 @@ final class PackageIT {
         for (String change : List.of("dpkg -i /trestle.deb", updateJava)) {
             shell(change);
             shell("while systemctl --quiet is-active trestle-prepare; do sleep 1; done");
-            assertContains("is current", shell("trestle prepare --if-outdated"));
+            assertContains("is current", shell("trestle prepare --if-outdated | grep 'is current'"));
             assertContains("Cluster: STANDALONE", shell("trestle status"));
         }
     }
