@@ -17,7 +17,7 @@ public final class SizeBench {
     public static final String CONDITIONS =
             "Each node has the heap and the number of event loops of a [recommended configuration](../how-to/sizing.md),"
                     + " but all share the host's cores. Every user has its own account, {contacts} contacts who are online and a room of five, and sends one"
-                    + " archived message per minute, to the room or to a contact. That lasts {seconds} s before the leader is killed, and as long after its users have resumed.";
+                    + " archived message per minute, to the room or to a contact. After a warm-up of {seconds} s, that is measured for as long before the leader is killed, and again after its users have resumed.";
 
     private static final int NODES = 3;
 

@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench.size;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,7 +34,9 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 record SizeWorkload(String title, TrestleXmppServer cluster, int seconds) implements Workload<TrestleXmppServer> {
     private static final int ROOM_SIZE = 5;
     private static final int PARALLEL_ARRIVALS = 20;
+    private static final int DEPARTMENTS_AT_ONCE = 20;
     private static final int SECONDS_PER_MESSAGE = 60;
+    private static final int MIN_RATE = 20;
 
     @Override
     public String unit() {
@@ -51,7 +54,8 @@ record SizeWorkload(String title, TrestleXmppServer cluster, int seconds) implem
             List<ResumableClient> clients = arrive(generator);
             TrafficDriver traffic = new TrafficDriver(generator, List.of());
             traffic.add(openConversations(generator, clients));
-            traffic.pace(Math.max(ROOM_SIZE, clients.size() / SECONDS_PER_MESSAGE));
+            traffic.pace(Math.max(MIN_RATE, clients.size() / SECONDS_PER_MESSAGE));
+            generator.pause(Duration.ofSeconds(seconds));
             SecondaryResult before = delay("p99 delay in ms with three nodes", traffic.measure(seconds));
 
             int leader = cluster.console().leader();
@@ -63,7 +67,7 @@ record SizeWorkload(String title, TrestleXmppServer cluster, int seconds) implem
 
             // The messages that have waited for the failover would otherwise count for the time after it.
             traffic.drain();
-            traffic.pace(Math.max(ROOM_SIZE, clients.size() / SECONDS_PER_MESSAGE));
+            traffic.pace(Math.max(MIN_RATE, clients.size() / SECONDS_PER_MESSAGE));
             SecondaryResult after = delay("p99 delay in ms with two nodes", traffic.measure(seconds));
             traffic.drain();
             double residentMib = ResourceUsage.of(survivors).memoryBytes() / (double) (survivors.size() << 20);
@@ -85,15 +89,20 @@ record SizeWorkload(String title, TrestleXmppServer cluster, int seconds) implem
         List<ResumableClient> clients =
                 generator.login(ClientEndpoint.tcp(cluster), cluster.settings().users());
         List<ArrivingUser> users = clients.stream().map(ArrivingUser::new).toList();
-        generator.forEach(
-                users.size(),
-                PARALLEL_ARRIVALS,
-                i -> users.get(i).arrive("<presence xmlns='jabber:client'/>"),
-                "the arrivals");
-        generator.awaitCondition(
-                () -> users.stream()
-                        .allMatch(user -> user.available() == cluster.settings().department()),
-                "the presence of all contacts");
+        // An arrival ends with its first presence, so only these waits limit the presence that is in flight.
+        int department = cluster.settings().department();
+        for (int first = 0; first < users.size(); first += DEPARTMENTS_AT_ONCE * department) {
+            List<ArrivingUser> wave =
+                    users.subList(first, Math.min(users.size(), first + DEPARTMENTS_AT_ONCE * department));
+            generator.forEach(
+                    wave.size(),
+                    PARALLEL_ARRIVALS,
+                    i -> wave.get(i).arrive("<presence xmlns='jabber:client'/>"),
+                    "the arrivals");
+            generator.awaitCondition(
+                    () -> wave.stream().allMatch(user -> user.available() == department),
+                    "the presence of all contacts");
+        }
         return clients;
     }
 
