@@ -1,6 +1,5 @@
 package org.trestle.admin.alarm;
 
-
 /**
  * A condition that needs an operator's attention.
  *

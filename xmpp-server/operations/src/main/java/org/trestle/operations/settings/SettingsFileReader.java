@@ -227,7 +227,8 @@ final class SettingsFileReader {
     /** Asks the operator's own process. The path always has a slash, because a plain name could select a file in the node's pki directory. */
     private byte[] load(boolean isFile, String source) throws ConsoleException, IOException {
         if (request.caller() != null) {
-            throw new ConsoleException("this file refers to another file or a variable, which cannot be read over SSH or HTTPS; run the command in a shell on a node");
+            throw new ConsoleException(
+                    "this file refers to another file or a variable, which cannot be read over SSH or HTTPS; run the command in a shell on a node");
         }
         if (!isFile) {
             return request.terminal().variable(source).getBytes(StandardCharsets.UTF_8);
