@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.trestle.server.TestCluster.await;
 
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -66,6 +67,11 @@ final class ResumedServerStreamTest {
                 handled, Integer.parseInt(peer.until("<resumed[^>]* h=.(\\d+)").group(1)));
     }
 
+    /** Keeps a node's handled count from rising. The confirmations for which a stanza waits still arrive. */
+    private void stopCounting(int node) {
+        a.cluster.node(node).secondAcks = new CompletableFuture<>();
+    }
+
     private void send(String to, String type, String... bodies) throws Exception {
         for (String body : bodies) {
             peer.send("<message from='rita@b.test/r' to='" + to + "' type='" + type + "'><body>" + body
@@ -83,12 +89,12 @@ final class ResumedServerStreamTest {
     @CsvSource({BOB + ",headline", BOB + ",chat", ROOM + ",groupchat"})
     void onlyTheSameStanzaIsADuplicate(String to, String type) throws Exception {
         connectAndJoin();
-        a.cluster.node(0).barriersBlocked = true;
+        stopCounting(0);
         send(to, type, "one", "two", "three");
         expect("one", "two", "three");
         a.lose(0);
 
-        a.cluster.node(1).barriersBlocked = true;
+        stopCounting(1);
         resume(1, 1);
         send(to, type, "two", "four", "five");
         expect("four", "five");
@@ -101,7 +107,7 @@ final class ResumedServerStreamTest {
     @Test
     void aResentPrivateMessageInARoomArrivesOnce() throws Exception {
         connectAndJoin();
-        a.cluster.node(0).barriersBlocked = true;
+        stopCounting(0);
         send(ROOM + "/bob", "chat", "one");
         expect("one");
         a.lose(0);
@@ -114,7 +120,7 @@ final class ResumedServerStreamTest {
     @Test
     void aMessageThatARoomHasRefusedDoesNotArriveWhenItIsResent() throws Exception {
         connect();
-        a.cluster.node(0).barriersBlocked = true;
+        stopCounting(0);
         send(ROOM, "groupchat", "refused");
         rita.until("<not-acceptable");
         peer.send(JOIN);
@@ -133,7 +139,7 @@ final class ResumedServerStreamTest {
         Wire carol = a.client(2, "carol");
         carol.send("<presence to='" + ROOM + "/rita'/>").until("<subject");
         connect();
-        a.cluster.node(0).barriersBlocked = true;
+        stopCounting(0);
         peer.send(JOIN);
         rita.until("<conflict");
         carol.abort();
