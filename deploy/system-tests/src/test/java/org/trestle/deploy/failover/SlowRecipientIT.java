@@ -106,7 +106,7 @@ final class SlowRecipientIT {
         // The gateway's node discards its copies with the connection, so only the senders' standby has the stanzas.
         home.kill();
         gateway.close();
-        TestComponent returned = component(other, "gateway");
+        TestComponent returned = reconnectGateway(other);
         bridge.send(message(GATEWAY, "end", ""));
         returned.await("the bridge's next stanza", stanza -> "end".equals(stanza.id()));
         assertEquals(STANZAS, idsFrom("bridge", returned).size(), "the stanzas before the bridge's next one");
@@ -213,6 +213,17 @@ final class SlowRecipientIT {
         session.write("<enable xmlns='urn:xmpp:sm:3' resume='true'/>");
         session.await("<enabled ");
         return session;
+    }
+
+    /** On a busy host, the election can outlast the node's lease. The node then refuses components until it has a leader. */
+    private TestComponent reconnectGateway(NodeProcess node) {
+        return Await.until(Await.TIMEOUT, () -> node.name() + " accepts the gateway again", () -> {
+            try {
+                return component(node, "gateway");
+            } catch (IOException refused) {
+                return null;
+            }
+        });
     }
 
     private TestComponent component(NodeProcess node, String name) throws IOException {
