@@ -174,7 +174,7 @@ final class BusyNeighborIT {
     }
 
     private List<String> asUnit(String unit, String name) {
-        return inMachine("run-as-unit", unit, name, disk.toString());
+        return inMachine("run-as-unit", unit, name, disk.toString(), NodeProcess.DISTRIBUTION.toString());
     }
 
     /** The explicit weight is the default one. It gives the service a group of its own with cgroup v1 too. */
