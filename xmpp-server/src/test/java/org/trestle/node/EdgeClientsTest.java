@@ -376,8 +376,10 @@ final class EdgeClientsTest {
             node.run("turn credentials retire 1");
             node.run("edge status");
             assertTrue(allocate(ofEdge, Protocol.TCP, login).refusesLogin());
-            // The same user's next allocation resolves this refusal.
             assertContains("retired-key", node.run("edge status"));
+            node.run("turn credentials rotate");
+            String afterChange = node.run("edge status");
+            assertFalse(afterChange.contains("retired-key"), afterChange);
             assertTrue(allocate(ofEdge, Protocol.TCP, rotated).allocated());
 
             node.run("turn credentials revoke alice@example.com");

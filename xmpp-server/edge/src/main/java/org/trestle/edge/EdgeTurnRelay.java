@@ -92,7 +92,12 @@ final class EdgeTurnRelay implements EdgeTurnRelayOperations, AlternateServers {
 
     @Override
     public void configure(EdgePolicy next) {
+        boolean keysChanged =
+                !next.credentials().keys().equals(policy.credentials().keys());
         policy = next;
+        if (keysChanged) {
+            journal.onCredentialsChanged();
+        }
     }
 
     @Override
