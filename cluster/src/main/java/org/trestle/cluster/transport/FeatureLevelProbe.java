@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -48,17 +49,8 @@ public final class FeatureLevelProbe {
 
     /** Asks the member at this address. Blocks. */
     public Result probe(NodeAddress member) {
-        try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
-            socket.connect(new InetSocketAddress(member.host(), member.port()), TIMEOUT_MILLIS);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            ByteBuf greeting = Unpooled.buffer();
-            FrameWireFormat.head(greeting, FrameKind.HELLO, "", 0, 3);
-            greeting.writeByte(VERSION).writeByte(PeerLinkType.REQUESTS.code()).writeByte(FIRST_VERSION);
-            socket.getOutputStream().write(ByteBufUtil.getBytes(greeting));
-
-            DataInputStream answer = new DataInputStream(socket.getInputStream());
-            answer.skipNBytes(FrameWireFormat.LENGTH + FrameWireFormat.FIXED);
-            int version = answer.readUnsignedByte();
+        try {
+            int version = answeredVersion(member);
             if (version < Cluster.OLDEST_LEVEL) {
                 return Result.BELOW_OLDEST_LEVEL;
             }
@@ -66,6 +58,30 @@ public final class FeatureLevelProbe {
         } catch (IOException unanswered) {
             LOG.debug("the member at {} does not tell its feature level: {}", member, unanswered.toString());
             return Result.UNKNOWN;
+        }
+    }
+
+    private int answeredVersion(NodeAddress member) throws IOException {
+        try {
+            return greet(member, VERSION);
+        } catch (EOFException closed) {
+            return greet(member, FIRST_VERSION); // Release 0.1.0 answers only a greeting with its own version.
+        }
+    }
+
+    /** Sends a greeting with this version, and returns the version in the answer. */
+    private int greet(NodeAddress member, int version) throws IOException {
+        try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
+            socket.connect(new InetSocketAddress(member.host(), member.port()), TIMEOUT_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            ByteBuf greeting = Unpooled.buffer();
+            FrameWireFormat.head(greeting, FrameKind.HELLO, "", 0, 3);
+            greeting.writeByte(version).writeByte(PeerLinkType.REQUESTS.code()).writeByte(FIRST_VERSION);
+            socket.getOutputStream().write(ByteBufUtil.getBytes(greeting));
+
+            DataInputStream answer = new DataInputStream(socket.getInputStream());
+            answer.skipNBytes(FrameWireFormat.LENGTH + FrameWireFormat.FIXED);
+            return answer.readUnsignedByte();
         }
     }
 }
