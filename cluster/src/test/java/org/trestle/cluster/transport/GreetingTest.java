@@ -146,9 +146,14 @@ final class GreetingTest {
         }
     }
 
-    /** The peers are of 1.3.0, of 1.4.0 at level 9, and of 1.4.0 at level 10. */
+    /** The peers are of 0.1.0, of 1.3.0, of 1.4.0 at level 9, and of 1.4.0 at level 10. */
     @ParameterizedTest
-    @CsvSource({"2, 2, BELOW_OLDEST_LEVEL", "10, 2, BELOW_OLDEST_LEVEL", "10, 10, OLDEST_LEVEL_REACHED"})
+    @CsvSource({
+        "1, 1, BELOW_OLDEST_LEVEL",
+        "2, 2, BELOW_OLDEST_LEVEL",
+        "10, 2, BELOW_OLDEST_LEVEL",
+        "10, 10, OLDEST_LEVEL_REACHED"
+    })
     void aProbeLearnsTheLevelOfAnEarlierRelease(int newest, int oldest, FeatureLevelProbe.Result expected)
             throws Exception {
         try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), newest, oldest)) {

@@ -21,6 +21,9 @@ import org.trestle.base.address.NodeAddress;
 final class ReleasedPeer implements AutoCloseable {
     private static final long INSTANCE = 7;
 
+    /** The version of 0.1.0, which closes the connection without an answer if a greeting has another one. */
+    private static final int FIRST_VERSION = 1;
+
     /** The subjects of the frames that have arrived. */
     final Set<String> subjects = ConcurrentHashMap.newKeySet();
 
@@ -60,7 +63,11 @@ final class ReleasedPeer implements AutoCloseable {
                         frame.readCharSequence(frame.readUnsignedByte(), UTF_8).toString();
                 long id = frame.readLong();
                 if (kind == FrameKind.HELLO) {
-                    int common = Math.min(newest, frame.readUnsignedByte());
+                    int offered = frame.readUnsignedByte();
+                    if (newest == FIRST_VERSION && offered != newest) {
+                        return null;
+                    }
+                    int common = Math.min(newest, offered);
                     ByteBuf greeting = Unpooled.buffer()
                             .writeByte(common >= oldest ? common : newest)
                             .writeLong(INSTANCE)
