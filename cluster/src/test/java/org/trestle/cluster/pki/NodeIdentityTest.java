@@ -128,7 +128,7 @@ final class NodeIdentityTest {
         NodeIdentity old = NodeIdentity.create(NODE, ca, NOW);
         old.save(directory);
         FutureTask<Void> renewals = new FutureTask<>(() -> {
-            for (int i = 0; i < 10; i++) {
+            for (int i = 0; i < 50; i++) {
                 old.renewed(ca, NOW).replace(directory);
             }
             return null;
@@ -136,6 +136,7 @@ final class NodeIdentityTest {
         new Thread(renewals).start();
         do {
             assertEquals(NODE, NodeIdentity.load(directory).node());
+            Thread.sleep(1); // The lock is not fair, so loads without a pause can keep a renewal waiting for minutes.
         } while (!renewals.isDone());
         renewals.get();
     }
