@@ -106,7 +106,11 @@
     <!-- Skips the unit tests, but not the integration tests. -Dit.test sets it, unless -Dtest is given too. -->
     <unit.skip>${skipTests}</unit.skip>
     <unit.skipWithNamedIT>true</unit.skipWithNamedIT>
+    <!-- Failsafe ignores -DskipTests. -->
+    <skipITs>${skipTests}</skipITs>
     <it.excludedGroups>extended</it.excludedGroups>
+    <!-- Whether the integration tests run "trestle prepare" before they start the first node. -->
+    <it.prepare>true</it.prepare>
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. The XML reports have only that of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <enableOutErrElements>false</enableOutErrElements>
@@ -844,6 +848,16 @@
   </build>
 
   <profiles>
+    <!-- The default tier starts too few nodes to repay a class data archive. Any other profile of this file deactivates this one. -->
+    <profile>
+      <id>default-tier</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <properties>
+        <it.prepare>false</it.prepare>
+      </properties>
+    </profile>
     <!-- Checks the formatting, and runs Error Prone and NullAway: mvn -B compile -Plint -->
     <profile>
       <id>lint</id>

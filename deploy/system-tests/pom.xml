@@ -222,6 +222,7 @@
             <!-- With a single dollar sign, Maven would replace the property with an empty string before the plugin sees it. -->
             <trestle.fork>$${surefire.forkNumber}</trestle.fork>
             <trestle.distribution>${deploy.directory}/target/trestle</trestle.distribution>
+            <trestle.prepare>${it.prepare}</trestle.prepare>
             <trestle.jmods>${jmods}</trestle.jmods>
           </systemPropertyVariables>
         </configuration>

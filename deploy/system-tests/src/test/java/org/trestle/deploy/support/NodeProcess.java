@@ -84,9 +84,12 @@ public final class NodeProcess {
 
     /**
      * Creates the class data archive, which saves two CPU seconds in each of over a hundred starts. A lock serializes
-     * concurrent tests.
+     * concurrent tests. Creating it takes as long as a dozen starts save, so the default tier runs without it.
      */
     private static Path prepared(Path distribution) {
+        if (!Boolean.parseBoolean(System.getProperty("trestle.prepare", "true"))) {
+            return distribution;
+        }
         Path lock = distribution.resolveSibling("prepare.lock");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock held = file.lock()) {
