@@ -13,6 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
@@ -127,16 +129,20 @@ final class NodeIdentityTest {
         Path directory = root.resolve("cluster");
         NodeIdentity old = NodeIdentity.create(NODE, ca, NOW);
         old.save(directory);
+        // The lock is not fair, so an unlimited number of loads could keep a renewal waiting for minutes.
+        Semaphore loads = new Semaphore(0);
         FutureTask<Void> renewals = new FutureTask<>(() -> {
             for (int i = 0; i < 50; i++) {
+                loads.release(3);
                 old.renewed(ca, NOW).replace(directory);
             }
             return null;
         });
         new Thread(renewals).start();
         do {
-            assertEquals(NODE, NodeIdentity.load(directory).node());
-            Thread.sleep(1); // The lock is not fair, so loads without a pause can keep a renewal waiting for minutes.
+            if (loads.tryAcquire(10, TimeUnit.MILLISECONDS)) {
+                assertEquals(NODE, NodeIdentity.load(directory).node());
+            }
         } while (!renewals.isDone());
         renewals.get();
     }
