@@ -67,14 +67,23 @@ public interface Cluster {
     /** The first feature level at which all members limit a meeting's new moderator to the permissions of the one who promotes it. */
     int LEVEL_INHERITED_PERMISSIONS = LEVEL_CUSTODY;
 
+    /**
+     * The first feature level at which a pool's record of a room changes only by what the bridge has confirmed. The other frames
+     * and row encodings of release 1.6.0 depend on it too.
+     */
+    int LEVEL_CONFIRMED_RECORDS = 12;
+
     /** The feature level that this release supports. */
-    int CURRENT_LEVEL = LEVEL_CUSTODY;
+    int CURRENT_LEVEL = LEVEL_CONFIRMED_RECORDS;
 
     /**
      * The feature level of the previous release, which is the oldest one that forms a cluster with this one. A node serves
      * only at this level or a higher one.
      */
-    int OLDEST_LEVEL = LEVEL_ORDERED_HANDOVER;
+    int OLDEST_LEVEL = LEVEL_CUSTODY;
+
+    /** The version of the previous release, for operator messages. */
+    String PREVIOUS_RELEASE = "1.5.0";
 
     NodeId self();
 

@@ -89,7 +89,8 @@ final class ClusterJoinFinalizer {
         if (host.hasMemberBelowOldestLevel()) {
             return abandon(
                     "this release needs feature level " + Cluster.OLDEST_LEVEL
-                            + ", which the cluster reaches when each member runs 1.4.0 or is removed",
+                            + ", which the cluster reaches when each member runs " + Cluster.PREVIOUS_RELEASE
+                            + " or is removed",
                     progress);
         }
         List<NodeId> seeds = seeds();

@@ -20,7 +20,8 @@ import org.trestle.cluster.transport.FeatureLevelProbe;
  */
 public final class UpgradeCheck {
     /** The two ways to continue, for operator messages. */
-    static final String REMEDY = "Either run 1.4.0 on every node, and remove the members that do not return, until"
+    static final String REMEDY = "Either run " + Cluster.PREVIOUS_RELEASE
+            + " on every node, and remove the members that do not return, until"
             + " \"xmpp cluster status\" shows feature level " + Cluster.OLDEST_LEVEL
             + ". Or take a backup, stop all nodes, and start them all with this release.";
 

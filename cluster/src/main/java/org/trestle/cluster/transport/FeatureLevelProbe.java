@@ -23,10 +23,12 @@ import org.trestle.cluster.api.Cluster;
 public final class FeatureLevelProbe {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelProbe.class);
 
-    /** No release has this version, because those below feature level 10 all greet with 1 or 2. */
-    static final int VERSION = Cluster.OLDEST_LEVEL - 1;
-
+    private static final int VERSION = Cluster.OLDEST_LEVEL - 1;
     private static final int FIRST_VERSION = 1;
+
+    /** The version of all releases from 0.2.0 to 1.3.0. No later release accepts {@link #FIRST_VERSION} on its links. */
+    private static final int SHARED_VERSION = 2;
+
     private static final int TIMEOUT_MILLIS = 3_000;
 
     /** What a member's answer says about its cluster. */
@@ -45,6 +47,11 @@ public final class FeatureLevelProbe {
         ClusterCaVerifier trust = new ClusterCaVerifier(
                 identity.authorities(), identity.memberCertificates(), Instant::now, new ClockSkewDetector(LOG::debug));
         tls = PeerTls.context(new TlsCredential(identity.key(), identity.chain()), trust.trustManager());
+    }
+
+    /** Returns whether a greeting with this range of versions is a probe of any release, and not a member's link. */
+    static boolean isProbe(int newest, int oldest) {
+        return oldest == FIRST_VERSION && newest > SHARED_VERSION;
     }
 
     /** Asks the member at this address. Blocks. */

@@ -59,8 +59,8 @@ final class FrameWireFormat {
         return version > VERSION
                 ? "it runs a later release, which does not accept this one; install that release on this node"
                 : "its release is too old for this node or for the cluster's feature level; install this node's release"
-                        + " there. To upgrade a cluster from a release before 1.4.0, stop all nodes, then start them all"
-                        + " with one release";
+                        + " there. To upgrade a cluster from a release before " + Cluster.PREVIOUS_RELEASE
+                        + ", stop all nodes, then start them all with one release";
     }
 
     /** Returns the size in bytes of the header of a frame with this {@code subject}. */

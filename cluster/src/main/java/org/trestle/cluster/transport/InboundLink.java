@@ -241,7 +241,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         greeting.writeByte(isCompatible ? version : FrameWireFormat.VERSION);
         if (!isCompatible) {
             out.add(FrameKind.HELLO, "", 0, greeting);
-            if (newest == FeatureLevelProbe.VERSION) {
+            if (FeatureLevelProbe.isProbe(newest, oldest)) {
                 loop(open::close);
                 return;
             }

@@ -29,9 +29,6 @@ import org.trestle.cluster.api.DialFailure;
 final class GreetingTest {
     private static final int REQUESTS = 1;
 
-    /** The version of all releases from 0.2.0 to 1.3.0. */
-    private static final int SHARED_VERSION = 2;
-
     private final Mesh mesh = new Mesh();
     private NettyTransport a;
 
@@ -115,15 +112,19 @@ final class GreetingTest {
         return a.request(B, "entries", new byte[0], Duration.ofSeconds(Mesh.SECONDS));
     }
 
-    @Test
-    void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused() throws Exception {
-        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), SHARED_VERSION, SHARED_VERSION)) {
+    /** The peers are of 1.3.0, and of 1.4.0 at the levels 9 and 10. */
+    @ParameterizedTest
+    @CsvSource({"2, 2", "10, 2", "10, 10"})
+    void aReleaseBeforeThePreviousOneGetsNothingAndIsRefused(int newest, int oldest) throws Exception {
+        assertRefused(greet(newest, REQUESTS, oldest));
+        assertEquals(1, mesh.rejected(TransportMeters.Reason.MALFORMED), "its greeting is not taken for a probe");
+
+        try (ReleasedPeer peer = new ReleasedPeer(mesh.identity(B), newest, oldest)) {
             assertEquals(
                     PeerException.Kind.UNREACHABLE, Mesh.failure(request(peer)).kind());
 
             assertEquals(DialFailure.INCOMPATIBLE, a.dialFailure(B));
             assertEquals(Set.of(), peer.subjects);
-            assertRefused(greet(SHARED_VERSION, REQUESTS, SHARED_VERSION));
         }
     }
 
@@ -146,13 +147,15 @@ final class GreetingTest {
         }
     }
 
-    /** The peers are of 0.1.0, of 1.3.0, of 1.4.0 at level 9, and of 1.4.0 at level 10. */
+    /** The peers are of 0.1.0, of 1.3.0, of 1.4.0 at the levels 9 and 10, and of 1.5.0 at the levels 10 and 11. */
     @ParameterizedTest
     @CsvSource({
         "1, 1, BELOW_OLDEST_LEVEL",
         "2, 2, BELOW_OLDEST_LEVEL",
         "10, 2, BELOW_OLDEST_LEVEL",
-        "10, 10, OLDEST_LEVEL_REACHED"
+        "10, 10, BELOW_OLDEST_LEVEL",
+        "11, 10, BELOW_OLDEST_LEVEL",
+        "11, 11, OLDEST_LEVEL_REACHED"
     })
     void aProbeLearnsTheLevelOfAnEarlierRelease(int newest, int oldest, FeatureLevelProbe.Result expected)
             throws Exception {

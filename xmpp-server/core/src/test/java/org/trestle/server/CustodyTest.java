@@ -290,7 +290,7 @@ final class CustodyTest extends SmallMemoryCluster {
 
     @Test
     void duringAnUpgradeTheAcknowledgementWaitsForTheRecipient() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         gateway.blockWrites();
         Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
         send(sender, GATEWAY, "waits");

@@ -21,7 +21,7 @@ import org.trestle.xmpp.route.bus.FrameType;
 
 /** The stanzas that a resumption has counted while they wait for a bridge, after their session has ended. Before custody, the replica of the session holds them. */
 @ParameterizedClass
-@ValueSource(ints = {Cluster.OLDEST_LEVEL, Cluster.LEVEL_CUSTODY})
+@ValueSource(ints = {Cluster.LEVEL_ORDERED_HANDOVER, Cluster.LEVEL_CUSTODY})
 @Tag("slow")
 @Tag("selection")
 final class OwedStanzasTest extends SmallMemoryCluster {

@@ -176,14 +176,14 @@ final class ReleasedDataIT {
         hasTheSettingsOfLevelFour(nodes.get(2));
     }
 
-    /** The third member has never run 1.4.0, so the others stay at level 9. */
+    /** The third member has never run 1.5.0, so the others stay at level 10. */
     @Test
     @Tag("release")
-    void aRunningClusterAtFeatureLevelNineIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
-        unpackCluster("data-ecafed2a.tar.gz");
+    void aRunningClusterAtFeatureLevelTenIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
+        unpackCluster("data-1cc43c48.tar.gz");
         List<NodeProcess> running = List.copyOf(nodes.subList(0, 2));
         NodeProcess first = running.get(0);
-        Path earlier = ReleasedBuild.V1_4_0.distribution();
+        Path earlier = ReleasedBuild.V1_5_0.distribution();
         running.forEach(node -> node.useDistribution(earlier));
         start(running);
 
@@ -196,7 +196,7 @@ final class ReleasedDataIT {
                 first.command("xmpp", "cluster", "invite").replaceAll("(?s).*?(xmpp cluster join \\S+ \\S+).*", "$1");
         String refusal = assertThrows(AssertionError.class, () -> newcomer.command(join.split(" ")))
                 .getMessage();
-        assertContains(refusal, "needs feature level 10");
+        assertContains(refusal, "needs feature level 11");
         assertContains(refusal, "this node runs stand-alone as before");
         assertOutputContains(first, "xmpp cluster status", "2 of 3 up");
         newcomer.kill();
@@ -206,7 +206,7 @@ final class ReleasedDataIT {
         first.useDistribution(NodeProcess.DISTRIBUTION);
         first.start();
         first.awaitLogged(
-                "needs feature level 10, but an earlier release runs below that level on node2", Await.TIMEOUT);
+                "needs feature level 11, but an earlier release runs below that level on node2", Await.TIMEOUT);
         first.kill();
         assertEquals(files, checksums(first));
 
@@ -214,7 +214,7 @@ final class ReleasedDataIT {
         running.get(1).useDistribution(NodeProcess.DISTRIBUTION);
         start(running);
         assertOutputContains(first, "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
-        hasTheSettingsOfLevelNine(first);
+        hasTheSettingsOfLevelTen(first);
     }
 
     private static String checksums(NodeProcess node) throws Exception {

@@ -136,7 +136,7 @@ final class ComponentLossTest {
 
     @Test
     void withoutCustodyAStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
         cluster.settle();
@@ -171,7 +171,7 @@ final class ComponentLossTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
     void withoutCustodyAStanzaForAConnectionThatIsClosingIsNotAcknowledged(int node) throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         alice.enable(true, 0);
         Peer active = cluster.node(node).component("cb1");
         write(alice, 1, 1);
@@ -210,7 +210,7 @@ final class ComponentLossTest {
     @Test
     void withoutCustodyABridgeThatDoesNotReadDelaysAcknowledgementsUntilAnotherConnectionHasTheStanza()
             throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         alice.enable(true, 0);
         Peer hung = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 1);

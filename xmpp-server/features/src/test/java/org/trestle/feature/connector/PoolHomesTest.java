@@ -246,7 +246,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void aCallFromBeforeTheUpgradeLeavesAHome() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         startWorkingPool("a", "b");
         Peer ann = user("ann");
         join(ann, "call");

@@ -66,7 +66,7 @@ final class JitsiTenantTest {
     @Test
     void thePreviousReleaseNeverGetsAnEncodedAddress() throws Exception {
         try (Conference meet = new Conference(2)) {
-            meet.cluster.nodes.forEach(node -> node.maxLevel = Cluster.OLDEST_LEVEL);
+            meet.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
 
             Stanza error = enter(meet.focus, ROOM, "focus").expect();
 

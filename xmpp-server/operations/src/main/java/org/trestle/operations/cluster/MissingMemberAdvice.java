@@ -2,6 +2,7 @@ package org.trestle.operations.cluster;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.DialFailure;
@@ -123,7 +124,8 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                         ERROR,
                         "runs an incompatible release",
                         "install the newer of the two releases on all nodes, because the feature level never falls;"
-                                + " to upgrade from a release before 1.3.0, stop all nodes first");
+                                + " to upgrade from a release before " + Cluster.PREVIOUS_RELEASE
+                                + ", stop all nodes first");
         };
     }
 

@@ -75,7 +75,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     /** Starts the periodic maintenance and the scrub, and starts fetching any missed operations from other nodes. */
     public ReplicatedStore start() {
-        worker.upgradeSchemaWhen(() -> cluster.level() >= Cluster.OLDEST_LEVEL);
+        worker.upgradeSchemaWhen(() -> cluster.level() >= Cluster.LEVEL_ORDERED_HANDOVER);
         worker.onHealthChanged(() -> {
             catchUp.start();
             scrubber.request();

@@ -69,7 +69,7 @@ final class FailoverRaceTest extends ArchiveFixture {
 
     @Test
     void withoutCustodyASenderThatMovesWaitsForWhatItsPreviousNodeBuffers() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         String sender = enabled(alice);
         String recipient = enabled(bob);
         loseNode(1);

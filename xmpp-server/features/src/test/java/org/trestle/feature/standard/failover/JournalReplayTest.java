@@ -247,7 +247,7 @@ final class JournalReplayTest extends ArchiveFixture {
 
     @Test
     void withoutCustodyAMessageIsNotAcknowledgedWhileItsCopyWaitsForADeviceOnAStandby() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.OLDEST_LEVEL);
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
         resumable();
         Peer tablet = device(bob, 2, "tablet", 0, true);
         String tablets = enabled(tablet);
