@@ -39,6 +39,10 @@ final class BackupTerminal implements Terminal {
         files.put(name, text.getBytes(StandardCharsets.UTF_8));
     }
 
+    void save(String name, byte[] content) {
+        files.put(name, content);
+    }
+
     void rename(String from, String to) {
         files.put(to, Objects.requireNonNull(files.remove(from)));
     }

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -25,6 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.manual.OptionReference;
 import org.trestle.admin.web.api.CommandRoute;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.apiv1.ApiV1Operation;
 import org.trestle.feature.support.DeclaredHandlers;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
@@ -251,6 +255,25 @@ final class ReferencePagesTest {
         page.rowsInCommittedOrder(Capability.alarmsOf(Capabilities.declarations()).stream()
                 .map(alarm -> new String[] {"`" + alarm.type() + "`", alarm.meaning()})
                 .toList());
+        page.verify();
+    }
+
+    @Test
+    void tablesThatBackupsOmit() throws IOException {
+        GeneratedPage page = new GeneratedPage("backup-omissions.md", "Tables that backups omit", """
+                A [backup](../explanation/storage.md#contents) contains every table of the replicated state except these. A restored cluster starts without
+                their rows, and a rollback leaves them unchanged.
+                """);
+        page.row("Table", "Reason");
+        TableCatalog catalog = Capabilities.catalog();
+        for (String table : catalog.names()) {
+            if (catalog.kindOf(table) == TableKind.LIVE_STATE) {
+                String reason = Objects.toString(catalog.omissionReason(table), "");
+                assertTrue(
+                        reason.endsWith("."), "declare " + table + " with liveTable, and say why backups may omit it");
+                page.row("`" + table + "`", reason);
+            }
+        }
         page.verify();
     }
 

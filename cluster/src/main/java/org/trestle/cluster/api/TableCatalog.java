@@ -18,25 +18,32 @@ import org.jspecify.annotations.Nullable;
 public final class TableCatalog {
     /** The tables that describe the cluster and its nodes, and the settings that all capabilities share. Each capability declares its own. */
     public static final TableCatalog CORE = new TableCatalog(
-            Map.ofEntries(
-                    Map.entry("cluster", LIVE_STATE),
-                    Map.entry(".staged", LIVE_STATE),
-                    Map.entry(LatestStoreWritePosition.TABLE, LIVE_STATE),
-                    Map.entry(".public-names", LIVE_STATE),
-                    Map.entry(".migrations", DURABLE_STATE),
-                    Map.entry("settings", CONFIGURATION)),
-            tables -> Set.of());
+                    Map.of(".migrations", DURABLE_STATE, "settings", CONFIGURATION), Map.of(), tables -> Set.of())
+            .withLiveState(Map.of(
+                    "cluster",
+                    "It has the members, the CA and the trusted certificates of one cluster. A former node must not be admitted to a restored one.",
+                    ".staged",
+                    "It has the pieces of a change that has not been applied.",
+                    LatestStoreWritePosition.TABLE,
+                    "It coordinates the nodes' copies of the store. The records are saved.",
+                    ".public-names",
+                    "Each node announces the public name from its configuration file."));
 
     private final Map<String, TableKind> kinds;
+    private final Map<String, String> omissionReasons;
     private final Function<Tables, Set<String>> temporaryOwners;
 
-    private TableCatalog(Map<String, TableKind> kinds, Function<Tables, Set<String>> temporaryOwners) {
+    private TableCatalog(
+            Map<String, TableKind> kinds,
+            Map<String, String> omissionReasons,
+            Function<Tables, Set<String>> temporaryOwners) {
+        this.omissionReasons = Map.copyOf(omissionReasons);
         this.kinds = Map.copyOf(kinds);
         this.temporaryOwners = temporaryOwners;
     }
 
     public TableCatalog withTemporaryOwners(Function<Tables, Set<String>> owners) {
-        return new TableCatalog(kinds, owners);
+        return new TableCatalog(kinds, omissionReasons, owners);
     }
 
     /** Returns the JIDs, such as those of guests, whose rows are live state in any table. Their keys begin with the JID. */
@@ -52,7 +59,21 @@ public final class TableCatalog {
                 throw new IllegalArgumentException("the replicated table \"" + table + "\" is declared twice");
             }
         });
-        return new TableCatalog(all, temporaryOwners);
+        return new TableCatalog(all, omissionReasons, temporaryOwners);
+    }
+
+    /** Like {@link #with}, for tables of {@link TableKind#LIVE_STATE}, each with the reason why backups omit it. */
+    public TableCatalog withLiveState(Map<String, String> reasons) {
+        Map<String, TableKind> live = new HashMap<>();
+        reasons.keySet().forEach(table -> live.put(table, LIVE_STATE));
+        Map<String, String> all = new HashMap<>(omissionReasons);
+        all.putAll(reasons);
+        return new TableCatalog(with(live).kinds, all, temporaryOwners);
+    }
+
+    /** Returns why backups omit a table, or null if its declaration gives no reason. */
+    public @Nullable String omissionReason(String table) {
+        return omissionReasons.get(table);
     }
 
     /** Returns the names of all declared tables, in order. */

@@ -11,7 +11,8 @@ public enum TableKind {
     /**
      * Runtime data that remains useful in a new cluster, such as offline messages. A backup contains these tables, and
      * a restore writes them. A rollback to a backup leaves them unchanged, with one exception: if the rollback removes
-     * or restores an account or a room, it also removes or restores the rows of that account or room.
+     * or restores an account or a room, it also removes or restores the rows of that account or room. The same
+     * applies to a pool that it restores.
      */
     DURABLE_STATE,
 

@@ -33,7 +33,11 @@ final class JoinDataLossCheck {
             "of-account.group-bookmarks",
             "of-account.ldap-profile",
             "of-account.oidc-grant",
-            "room-events");
+            "room-events",
+            "bridge-calls",
+            "bridge-placements",
+            "bridge-homes",
+            "components.seen");
 
     /** The only live state that somebody has entered, and would miss. */
     private static final Set<String> ENTERED_LIVE_STATE = Set.of("backup-schedule", "invitations", "store-database");

@@ -44,7 +44,11 @@ final class ExportOmissions {
             Map.entry("of-account.pubsub-members", "subscriptions to publish-subscribe services"),
             Map.entry("pubsub-nodes", "nodes of publish-subscribe services"),
             Map.entry("room-events", "the history that is sent on joining"),
-            Map.entry("of-room.creator", "creators"));
+            Map.entry("of-room.creator", "creators"),
+            Map.entry("components.seen", "which components have been connected"),
+            Map.entry("bridge-calls", "the rooms of pools"),
+            Map.entry("bridge-placements", "the rooms of pools"),
+            Map.entry("bridge-homes", "the rooms of pools"));
 
     private ExportOmissions() {}
 

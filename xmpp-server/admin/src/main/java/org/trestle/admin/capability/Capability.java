@@ -58,6 +58,7 @@ public final class Capability<P> {
     private final List<OptionCheck> optionChecks;
     private final List<String> optionSections;
     private final Map<String, TableKind> tables;
+    private final Map<String, String> liveTables;
     private final Map<String, String> metrics;
     private final List<AlarmType> alarms;
 
@@ -79,6 +80,7 @@ public final class Capability<P> {
         optionChecks = List.copyOf(builder.optionChecks);
         optionSections = List.copyOf(builder.optionSections);
         tables = Map.copyOf(builder.tables);
+        liveTables = Map.copyOf(builder.liveTables);
         metrics = Map.copyOf(builder.metrics);
         alarms = List.copyOf(builder.alarms);
         limits = builder.limits;
@@ -100,7 +102,7 @@ public final class Capability<P> {
     public static TableCatalog catalogOf(List<Capability<?>> capabilities) {
         TableCatalog catalog = TableCatalog.CORE;
         for (Capability<?> capability : capabilities) {
-            catalog = catalog.with(capability.tables);
+            catalog = catalog.with(capability.tables).withLiveState(capability.liveTables);
         }
         return catalog;
     }
@@ -203,6 +205,7 @@ public final class Capability<P> {
         private final List<OptionCheck> optionChecks = new ArrayList<>();
         private final List<String> optionSections = new ArrayList<>();
         private final Map<String, TableKind> tables = new HashMap<>();
+        private final Map<String, String> liveTables = new HashMap<>();
         private final Map<String, String> metrics = new HashMap<>();
         private final List<AlarmType> alarms = new ArrayList<>();
         private final List<AccessSource> accessSources = new ArrayList<>();
@@ -294,9 +297,20 @@ public final class Capability<P> {
             return this;
         }
 
-        /** Declares a replicated table. Its kind determines what backup, restore and rollback do with it. */
+        /** Declares a replicated table that backups contain. Its kind determines what a rollback does with it. */
         public Builder<P> table(String name, TableKind kind) {
             tables.put(name, kind);
+            return this;
+        }
+
+        /**
+         * Declares a replicated table of {@link TableKind#LIVE_STATE}, which backups omit. A table that restricts something
+         * that backups contain, such as an account or a room, is no live state.
+         *
+         * @param reason tells operators, in the reference, why a restored cluster is safe without the table
+         */
+        public Builder<P> liveTable(String name, String reason) {
+            liveTables.put(name, reason);
             return this;
         }
 

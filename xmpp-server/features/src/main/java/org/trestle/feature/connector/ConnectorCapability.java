@@ -21,8 +21,9 @@ public final class ConnectorCapability {
                     ConnectorCommands::definitions,
                     (node, parts) -> new ConnectorCommands(
                             node.cluster(), node.callBridges(), node.config().data(), parts.nodes()))
-            .table(MissingComponentAlarms.TABLE, TableKind.LIVE_STATE)
-            .table("connector-leases", TableKind.LIVE_STATE)
+            // A restored cluster must raise the alarm for a bridge that does not return.
+            .table(MissingComponentAlarms.TABLE, TableKind.DURABLE_STATE)
+            .liveTable("connector-leases", "A lease belongs to a connection. Each connector asks for a new one.")
             .metric(
                     "xmpp.component.missing",
                     "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name`.")

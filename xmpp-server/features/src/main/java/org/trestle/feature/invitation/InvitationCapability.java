@@ -1,6 +1,5 @@
 package org.trestle.feature.invitation;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +31,8 @@ public final class InvitationCapability {
                     (node, parts) -> new InvitationCommands(node, store(node), domain -> origin(node, parts, domain)))
             .install(InvitationCapability::install)
             .settings(InvitationCommands::settings)
-            .table(InvitationStore.TABLE, LIVE_STATE)
-            .table(InvitationStore.ACCOUNTS, LIVE_STATE)
+            .liveTable(InvitationStore.TABLE, "A link that was used or revoked after the backup would work again.")
+            .liveTable(InvitationStore.ACCOUNTS, "It is an index of the invitation and reset links, which are omitted.")
             .access(InvitationCapability::grantsOf, InvitationStore.TABLE, InvitationStore.ACCOUNTS)
             .limits(() -> List.of(InvitationAdHocCommands.INVITATIONS, InvitationRedeemer.INVALID_INVITATIONS))
             .build();

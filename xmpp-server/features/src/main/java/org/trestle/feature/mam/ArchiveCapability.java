@@ -1,7 +1,6 @@
 package org.trestle.feature.mam;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -16,7 +15,7 @@ public final class ArchiveCapability {
                     node -> new ArchiveEnableDisableCommands(node.cluster(), node.settings()))
             .settings(ArchiveEnableDisableCommands::settings)
             .table("of-account.archive-preferences", CONFIGURATION)
-            .table("archive-senders", LIVE_STATE)
+            .liveTable("archive-senders", "It detects the duplicates that a running session sends.")
             .metric("xmpp.archive.messages", "Messages that this node has committed to the archives of accounts.")
             .metric("xmpp.archive.queries", "Queries of the archives of accounts.")
             .metric(

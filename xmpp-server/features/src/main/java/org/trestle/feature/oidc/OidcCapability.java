@@ -2,7 +2,6 @@ package org.trestle.feature.oidc;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.AccessGrant;
@@ -32,7 +31,9 @@ public final class OidcCapability {
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
             .table("of-account.oidc-link", CONFIGURATION)
-            .table(".oidc-link-guard", LIVE_STATE)
+            .liveTable(
+                    ".oidc-link-guard",
+                    "It only serializes concurrent changes. The links to the identity provider are saved.")
             // A rollback must not undo a revocation.
             .table("of-account.device-passwords", DURABLE_STATE)
             .secret(StoredSecret.of(

@@ -2,7 +2,6 @@ package org.trestle.feature.standard;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -49,7 +48,9 @@ public final class XmppFeatureCatalog {
             .table("of-account.blocking", CONFIGURATION)
             .table("of-account.last-seen", DURABLE_STATE)
             .table("of-account.offline", DURABLE_STATE)
-            .table("of-account.offline-taker", LIVE_STATE)
+            .liveTable(
+                    "of-account.offline-taker",
+                    "It names the session that is receiving offline messages. The messages are saved.")
             .metric("xmpp.commands.refused", "Ad-hoc commands refused because too many are in progress.")
             .metric("xmpp.csi.saved", "Stanzas not sent to inactive clients (XEP-0352).")
             .metric("xmpp.last.dropped", "Last-activity updates dropped because too many were waiting to be committed.")

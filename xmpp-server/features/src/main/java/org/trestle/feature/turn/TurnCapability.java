@@ -2,7 +2,6 @@ package org.trestle.feature.turn;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,7 +39,7 @@ public final class TurnCapability {
             // A rollback must not make a revoked credential valid again.
             .table(".turn-revoked", DURABLE_STATE)
             .table(".turn-revocations", DURABLE_STATE)
-            .table(".turn-relays", LIVE_STATE)
+            .liveTable(".turn-relays", "Each relay announces itself again. The revocations are saved.")
             .secret(StoredSecret.of(
                     "turn-keys",
                     "run \"turn credentials rotate\", and \"turn credentials retire <epoch>\" when the running calls have ended",

@@ -1,6 +1,5 @@
 package org.trestle.operations.backup;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import org.trestle.admin.capability.Capability;
 
@@ -9,10 +8,13 @@ public final class BackupCapability {
     public static final Capability<BackupCommands.Dependencies> DECLARATION = Capability.builder(
                     BackupCommands.Dependencies.class)
             .commands(BackupCommands::definitions, (node, parts) -> new BackupCommands(parts))
-            // The progress of a restore, and the accounts and rooms whose stored data a rollback has yet to restore.
-            .table(".restore", LIVE_STATE)
-            .table("of-account.restoring", LIVE_STATE)
-            .table("of-room.restoring", LIVE_STATE)
+            .liveTable(".restore", "It describes the restore that has created one cluster.")
+            .liveTable(
+                    "of-account.restoring",
+                    "It marks the accounts of an unfinished rollback, and the backup lists their data as missing.")
+            .liveTable(
+                    "of-room.restoring",
+                    "It marks the rooms of an unfinished rollback, and the backup lists their data as missing.")
             .alarm(
                     UnfinishedRestoreAlarms.RESTORE_UNFINISHED,
                     "A restore or a rollback was interrupted, so archives, profiles or uploaded files are missing until it is repeated.")

@@ -39,6 +39,11 @@ record BackupCheckResult(BackupSummary summary, long heap) {
                     "missing",
                     OutputSchema.column(OutputSchema.TEXT),
                     checked -> MissingItems.orNull(checked.summary.missing()))
+            .optional(
+                    "Lacks",
+                    "lacks",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    checked -> MissingItems.orNull(checked.summary.gaps().describe()))
             .with("Result", "result", OutputSchema.TEXT, BackupCheckResult::result)
             .exit(checked -> checked.fits() ? MissingItems.exitCode(checked.summary.missing()) : 1);
 

@@ -172,8 +172,10 @@ final class BackupDiff {
             restoredAccounts.add(owner);
         }
         // An owner without a localpart is a gateway. Its deleted uploads stay deleted, like those of an existing
-        // account.
-        if (!isPreserved(saved.table()) || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null)) {
+        // account. A pool that returns gets its addresses back.
+        if (!isPreserved(saved.table())
+                || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null)
+                || (PoolBackup.isAddressTable(saved.table()) && !PoolBackup.belongsToPool(now, saved))) {
             put(saved);
         }
         if (running

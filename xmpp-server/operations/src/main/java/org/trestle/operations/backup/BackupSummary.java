@@ -23,6 +23,7 @@ import org.trestle.cluster.state.StateHeapEstimator;
  * @param sections the number of items in each {@link BackupSection}
  * @param owners the accounts and rooms that have data outside the tables; empty unless the backup was read from a file
  * @param missing a description of each item that could not be read when the backup was written
+ * @param gaps what the release that wrote the backup did not save
  */
 record BackupSummary(
         BackupManifest contents,
@@ -31,8 +32,8 @@ record BackupSummary(
         long memory,
         Map<String, Long> sections,
         Set<String> owners,
-        List<String> missing) {
-
+        List<String> missing,
+        OlderBackupGaps gaps) {
     private static final String DOMAINS = "domains";
 
     /** Maps each category that a backup summary counts to the table that holds its rows. */
@@ -56,19 +57,22 @@ record BackupSummary(
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
-        return new BackupSummary(contents, rows, domains, 0, sections, Set.of(), missing);
+        return new BackupSummary(
+                contents, rows, domains, 0, sections, Set.of(), missing, new OlderBackupGaps(contents.version()));
     }
 
     static BackupSummary of(BackupReader backup) throws IOException {
         Map<String, Integer> rows = new TreeMap<>();
         List<String> domains = new ArrayList<>();
         Set<String> owners = new HashSet<>();
+        OlderBackupGaps gaps = new OlderBackupGaps(backup.contents().version());
         long memory = 0;
         while (!backup.table().isEmpty()) {
             String table = backup.table();
             int count = 0;
             for (Row row = backup.next(); row != null; row = backup.next()) {
                 count++;
+                gaps.add(row);
                 memory += StateHeapEstimator.of(row);
                 if (table.equals(DOMAINS)) {
                     domains.add(row.key());
@@ -95,7 +99,7 @@ record BackupSummary(
                 sections.put(name, items);
             }
         }
-        return new BackupSummary(backup.contents(), rows, domains, memory, sections, owners, missing);
+        return new BackupSummary(backup.contents(), rows, domains, memory, sections, owners, missing, gaps);
     }
 
     /** Returns the counts by their JSON field names. */

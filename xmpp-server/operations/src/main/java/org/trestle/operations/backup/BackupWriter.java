@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
@@ -52,7 +53,7 @@ final class BackupWriter {
         out.writeByte((hasSections ? FORMAT_WITH_SECTIONS : FORMAT).version());
         contents.write(out);
         for (String table : order(tables)) {
-            rows(out, table, RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
+            rows(out, table, rowsToSave(tables, table));
         }
         out.writeUTF("");
         Map<String, Long> items = new TreeMap<>();
@@ -95,12 +96,22 @@ final class BackupWriter {
         List<String> names = new ArrayList<>(tables.names().stream()
                 .filter(table -> BackupTables.isSaved(tables.catalog(), table))
                 .toList());
-        names.remove(BackupTables.ACCOUNTS);
-        names.add(
-                0,
-                BackupTables.ACCOUNTS); // The accounts table comes first even if it is empty, because it determines the
-        // owners of other rows.
+        // The accounts come first even if there are none, because they determine the owners of other rows. The pools
+        // precede their addresses, which a node would otherwise delete during a long restore.
+        List<String> first = Stream.concat(
+                        Stream.of(BackupTables.ACCOUNTS),
+                        Stream.of(PoolBackup.POOLS, PoolBackup.CALL_BRIDGES).filter(names::contains))
+                .toList();
+        names.removeAll(first);
+        names.addAll(0, first);
         return names;
+    }
+
+    private static Iterator<Row> rowsToSave(TablesSnapshot tables, String table) {
+        if (RoomBackup.isRoomTable(table)) {
+            return RoomBackup.rowsToSave(tables, table);
+        }
+        return PoolBackup.isAddressTable(table) ? PoolBackup.rowsToSave(tables, table) : tables.rows(table);
     }
 
     private static void rows(DataOutputStream out, String table, Iterator<Row> rows) throws IOException {

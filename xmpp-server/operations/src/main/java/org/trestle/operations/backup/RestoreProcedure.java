@@ -151,6 +151,7 @@ final class RestoreProcedure {
         List<String> lines = new ArrayList<>();
         lines.add("this node has restored the backup of " + BackupCheckResult.time(contents.createdAt()) + ": "
                 + file.summary().describe());
+        lines.addAll(file.summary().gaps().describe());
         lines.addAll(sections.finishRestore());
         if (contents.clustered() && !cluster.status().clustered()) {
             Await.membership(membership.initialize(request::progress));

@@ -116,6 +116,9 @@ final class RollbackProcedure {
         }
         String changes = describe(writes, unfinished);
         DataLoss loss = loss(preview);
+        List<String> warnings = new ArrayList<>(limits.describe());
+        warnings.addAll(PoolBackup.describeEnded(now, writes.settings()));
+        warnings.addAll(file.summary().gaps().describeForRollback(now));
         if (!request.has(DataLossGuard.FORCE)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -123,9 +126,7 @@ final class RollbackProcedure {
                             + "; a rollback would make these changes: "
                             + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())
                             + caution(preview) + accessPreview(lockouts)
-                            + limits.describe().stream()
-                                    .map(line -> ". Also, " + line)
-                                    .collect(Collectors.joining())
+                            + warnings.stream().map(line -> ". Also, " + line).collect(Collectors.joining())
                             + ". Repeat the command with --force to apply them");
         }
         List<String> lines = new ArrayList<>(List.of("all nodes are rolled back to " + time + ": " + changes));
@@ -133,7 +134,7 @@ final class RollbackProcedure {
             lines.add("the rollback has deleted " + loss.describe());
         }
         addAccess(lockouts, lines);
-        lines.addAll(limits.describe());
+        lines.addAll(warnings);
         if (!writes.isEmpty()) {
             kept = saveCurrentState(request, file, preview.endedOwners(), lines);
             freeNames(preview);

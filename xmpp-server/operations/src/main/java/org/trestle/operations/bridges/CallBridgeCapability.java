@@ -1,7 +1,7 @@
 package org.trestle.operations.bridges;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -32,12 +32,16 @@ public final class CallBridgeCapability {
             .table("callbridge-grants", CONFIGURATION)
             .table("callbridge-handover", CONFIGURATION)
             .table("callbridge-pools", CONFIGURATION)
-            .table("callbridge-drains", LIVE_STATE)
-            .table("bridge-calls", LIVE_STATE)
-            .table("bridge-placements", LIVE_STATE)
-            .table("bridge-call-ids", LIVE_STATE)
-            .table("bridge-homes", LIVE_STATE)
-            .table("bridge-health", LIVE_STATE)
+            // These keep each room of a pool on the instance that has its password and bans. A rollback leaves them
+            // unchanged, because it does not roll back the instances' storage.
+            .table("bridge-calls", DURABLE_STATE)
+            .table("bridge-placements", DURABLE_STATE)
+            .table("bridge-homes", DURABLE_STATE)
+            .liveTable(
+                    "callbridge-drains",
+                    "A drain is a step of maintenance. Restoring one that has ended would refuse new calls.")
+            .liveTable("bridge-call-ids", "It keeps the guests of a running call on one host.")
+            .liveTable("bridge-health", "It judges the present connection of each instance of a pool.")
             .metric("xmpp.components", "Component connections on this node.")
             .alarm(
                     BridgeAlarms.BRIDGE_REFUSED,

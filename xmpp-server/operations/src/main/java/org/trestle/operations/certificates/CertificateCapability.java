@@ -1,7 +1,6 @@
 package org.trestle.operations.certificates;
 
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -30,7 +29,9 @@ public final class CertificateCapability {
             .commands(AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
             // A rollback leaves ACME certificates unchanged, because the one in the backup might have expired.
             .table(".acme", DURABLE_STATE)
-            .table(".acme-challenges", LIVE_STATE)
+            .liveTable(
+                    ".acme-challenges",
+                    "A challenge belongs to a running order. The ACME account and the certificates are saved.")
             .metric(
                     "certificate.expiry.timestamp.seconds",
                     "Unix time at which a certificate expires, by `use` (node, turn or domain) and `domain`.")

@@ -1,6 +1,5 @@
 package org.trestle.operations.cluster;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -45,7 +44,9 @@ public final class ClusterCapability {
                             node.cluster(), parts.certificates(), parts.clusterKey(), node.capabilities()))
             .commands(SecretCommands::definitions, node -> new SecretCommands(node, node.capabilities()))
             .install(NodeInvitationCreators::install)
-            .table(NodeInvitationCreators.TABLE, LIVE_STATE)
+            .liveTable(
+                    NodeInvitationCreators.TABLE,
+                    "It belongs to the invitations for nodes, which are valid in only one cluster.")
             .access((node, jid) -> new NodeInvitationCreators(node).grantsOf(jid), NodeInvitationCreators.TABLE)
             .metric("cluster.bus.received", "Frames received from other nodes.")
             .metric("cluster.bus.repeated", "Duplicate frames from other nodes that were discarded.")

@@ -1,6 +1,5 @@
 package org.trestle.operations.drain;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
@@ -15,7 +14,7 @@ public final class DrainCapability {
             .commands(DrainCommands::definitions, (node, parts) -> new DrainCommands(parts.drain()))
             .commands(RestartSlotCommands::definitions, DrainCapability::restartSlot)
             .commands(SiteDrainCommands::definitions, (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
-            .table("draining", LIVE_STATE)
+            .liveTable("draining", "It names nodes, and a restored cluster has new ones.")
             .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
             .alarm(
                     DrainAlarms.PEER_DRAINING,

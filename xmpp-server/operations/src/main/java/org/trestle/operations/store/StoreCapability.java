@@ -1,7 +1,6 @@
 package org.trestle.operations.store;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,9 +23,9 @@ public final class StoreCapability {
             .settings(() -> Stream.concat(StoreCommands.settings().stream(), PostgresCommands.settings().stream())
                     .toList())
             .table("store-limits", CONFIGURATION)
-            // The settings of the external database are not backed up. A backup contains the records themselves, and a
-            // restored cluster must not write to the original cluster's database.
-            .table("store-database", LIVE_STATE)
+            .liveTable(
+                    "store-database",
+                    "A restored cluster must not write to the PostgreSQL database of the original one. The records are saved.")
             .metric("store.complete", "1 if this node's copy of the store is complete, otherwise 0.")
             .metric("store.free.bytes", "Free space of the file system that holds the store.")
             .metric("store.missing", "Operations that this node's store has missed and must copy from another node.")

@@ -2,7 +2,6 @@ package org.trestle.operations.users;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -31,9 +30,14 @@ public final class AccountsCapability {
             .table(".deleted-names", DURABLE_STATE)
             .table("of-account.other-form", CONFIGURATION)
             .table("of-account.standing", CONFIGURATION)
-            .table("of-account.fast-tokens", LIVE_STATE)
-            .table("of-account.replaced-passwords", LIVE_STATE)
-            .table("of-account.guest-bridge", LIVE_STATE)
+            .liveTable(
+                    "of-account.fast-tokens",
+                    "A token that was replaced or revoked after the backup would work again. Clients use their passwords instead.")
+            .liveTable(
+                    "of-account.replaced-passwords",
+                    "The keys of old passwords must not outlast the cluster. Without them, such a login counts as a guess.")
+            // Without its row, a restored guest could reach every call.
+            .table("of-account.guest-bridge", DURABLE_STATE)
             // Revocations are DURABLE_STATE, like the push registrations and upload slots that they apply to.
             .table("of-account.revocations", DURABLE_STATE)
             .access(

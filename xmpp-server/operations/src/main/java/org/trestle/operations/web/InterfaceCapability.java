@@ -1,6 +1,5 @@
 package org.trestle.operations.web;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -11,7 +10,7 @@ import org.trestle.runtime.console.Subsystem;
 public final class InterfaceCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .install((node, parts) -> parts.listeners().forEach(node.hooks()::add))
-            .table(".page-sessions", LIVE_STATE)
+            .liveTable(".page-sessions", "A session of the web console that ended after the backup would work again.")
             .metric("shared.connections", "Connections to the shared port, by `event`.")
             .metric("shared.undecided", "Connections to the shared port whose protocol has not been detected yet.")
             .metric("web.connections", "Open HTTP connections.")

@@ -1,6 +1,5 @@
 package org.trestle.operations.xmpp;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -32,7 +31,9 @@ public final class XmppCapability {
             .install((node, parts) -> node.hooks()
                     .add(new XmppSubsystem(parts.xmpp(), node.hooks().executor(XmppCommands.class))))
             .settings(XmppSections::policies)
-            .table("of-account.reserved-addresses", LIVE_STATE)
+            .liveTable(
+                    "of-account.reserved-addresses",
+                    "The next login of each service account records its IP address again.")
             .metric("xmpp.bind.refused", "Resource bindings refused.")
             .metric("xmpp.endpoint.closed", "Sessions and component connections that the node closed, by `why`.")
             .metric("xmpp.endpoint.full", "Stanzas refused because the recipient's queue was full.")

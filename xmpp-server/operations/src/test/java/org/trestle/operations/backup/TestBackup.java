@@ -17,7 +17,13 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class TestBackup {
     private static final String PASSPHRASE = "correct horse battery";
 
-    private static final BackupManifest CONTENTS = new BackupManifest(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
+    private static final BackupManifest CONTENTS = new BackupManifest(
+            Instant.EPOCH,
+            "0.1.0",
+            1,
+            "",
+            true,
+            List.of(new BackupManifest.Member("node1", "10.0.0.1:5290", "10.0.0.1:5222", null)));
 
     private final byte[] file;
 
@@ -62,6 +68,11 @@ public final class TestBackup {
         });
         encrypted.close();
         return new TestBackup(file.toByteArray());
+    }
+
+    /** Returns the file, which claims to be of release 0.1.0. */
+    public byte[] file() {
+        return file.clone();
     }
 
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */

@@ -1,7 +1,7 @@
 package org.trestle.feature.calls.admin;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -52,13 +52,18 @@ public final class CallsCapability {
             .table("space-addresses", CONFIGURATION)
             .table("guest-policy", CONFIGURATION)
             .table("join-page-images", CONFIGURATION)
-            .table("of-account.guest-admission", LIVE_STATE)
-            .table(AdmissionRequestStore.TABLE, LIVE_STATE)
-            .table("of-account.newest-space", LIVE_STATE)
-            .table("space-hosts", LIVE_STATE)
-            .table("calls", LIVE_STATE)
-            .table(CallEventQueue.TABLE, LIVE_STATE)
-            .table(CallEventQueue.SPACES_TABLE, LIVE_STATE)
+            // Backups contain the guests' accounts, so they also need the rows that confine and revoke them.
+            .table("of-account.guest-admission", DURABLE_STATE)
+            .table(AdmissionRequestStore.TABLE, DURABLE_STATE)
+            .liveTable(
+                    "of-account.newest-space",
+                    "It only serializes concurrent creations. The quota counts the saved spaces.")
+            .liveTable("space-hosts", "Each call bridge announces itself again when it connects.")
+            .liveTable(
+                    "calls",
+                    "A running call ends with its sessions. The saved space decides who may enter the next one.")
+            .liveTable(CallEventQueue.TABLE, "Events wait here only until they are in the store, which is saved.")
+            .liveTable(CallEventQueue.SPACES_TABLE, "It describes the spaces of running calls.")
             .secret(StoredSecret.of(
                             "space-links",
                             "all spaces and access methods get new links and passcodes, which their guests need; running calls continue",

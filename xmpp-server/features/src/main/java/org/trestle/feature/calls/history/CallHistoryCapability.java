@@ -20,7 +20,9 @@ public final class CallHistoryCapability {
             .install(CallHistoryCapability::install)
             .settings(CallHistoryCommands::settings)
             .table(CallWebhook.TABLE, TableKind.CONFIGURATION)
-            .table(CallHistoryStore.TOTALS_TABLE, TableKind.LIVE_STATE)
+            .liveTable(
+                    CallHistoryStore.TOTALS_TABLE,
+                    "It counts the events of one cluster. The records of calls are saved.")
             .secret(StoredSecret.of(
                     "call-webhook",
                     "run \"call webhook set <url> --new-secret\", with a new URL if that contains a token",

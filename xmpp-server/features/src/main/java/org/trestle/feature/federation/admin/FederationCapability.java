@@ -1,7 +1,6 @@
 package org.trestle.feature.federation.admin;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -48,7 +47,7 @@ public final class FederationCapability {
             .settings(FederationSections::all)
             .options(FederationCapability::proxies)
             .table("federation", CONFIGURATION)
-            .table("federation-links", LIVE_STATE)
+            .liveTable("federation-links", "It names the node that has each open connection to another server.")
             .metric(
                     "federation.events",
                     "Stanzas exchanged with other servers, and connections to and from them, by `event`.")

@@ -1,7 +1,6 @@
 package org.trestle.feature.jitsi.admin;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -31,6 +30,8 @@ import org.trestle.feature.turn.TurnAdminOperations;
 
 /** Registers the rooms, services and tokens of Jitsi Meet with the node. */
 public final class JitsiCapability {
+    private static final String MEETING_STATE = "It describes a running Jitsi meeting, which ends with its sessions.";
+
     public static final Capability<TurnAdminOperations> DECLARATION = Capability.builder(TurnAdminOperations.class)
             .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
             .commands(
@@ -46,17 +47,17 @@ public final class JitsiCapability {
             .table("jitsi-tokens", CONFIGURATION)
             .table(JitsiSwitch.TABLE, CONFIGURATION)
             .table(FileTokenKey.TABLE, CONFIGURATION)
-            .table("of-room.host", LIVE_STATE)
-            .table("of-room.begun", LIVE_STATE)
-            .table("of-room.av-moderation", LIVE_STATE)
-            .table("of-room.breakout", LIVE_STATE)
-            .table("of-room.files", LIVE_STATE)
-            .table("of-room.jingle", LIVE_STATE)
-            .table("of-room.metadata", LIVE_STATE)
-            .table(PermissionsService.INHERITED_TABLE, LIVE_STATE)
-            .table("of-room.polls", LIVE_STATE)
-            .table("of-room.speaker-stats", LIVE_STATE)
-            .table("of-room.votes", LIVE_STATE)
+            .liveTable("of-room.host", MEETING_STATE)
+            .liveTable("of-room.begun", MEETING_STATE)
+            .liveTable("of-room.av-moderation", MEETING_STATE)
+            .liveTable("of-room.breakout", MEETING_STATE)
+            .liveTable("of-room.files", MEETING_STATE)
+            .liveTable("of-room.jingle", MEETING_STATE)
+            .liveTable("of-room.metadata", MEETING_STATE)
+            .liveTable(PermissionsService.INHERITED_TABLE, MEETING_STATE)
+            .liveTable("of-room.polls", MEETING_STATE)
+            .liveTable("of-room.speaker-stats", MEETING_STATE)
+            .liveTable("of-room.votes", MEETING_STATE)
             .secret(StoredSecret.of(
                     "jitsi-tokens",
                     "if tokens are signed with a shared secret, set a new one with \"xmpp jitsi tokens enable\"",

@@ -2,7 +2,6 @@ package org.trestle.feature.muc.admin;
 
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import java.util.function.Supplier;
@@ -61,7 +60,7 @@ public final class RoomsCapability {
                 .table("of-room.vcard", CONFIGURATION)
                 .table("of-room.creator", CONFIGURATION)
                 .table("room-events", DURABLE_STATE)
-                .table("room-occupants", LIVE_STATE)
+                .liveTable("room-occupants", "An occupant is a session. The affiliations and bans of a room are saved.")
                 .secret(StoredSecret.of("room-passwords", "ask the owners of rooms to change them", "rooms")
                         .inRows(row -> !Room.decode(row).config().password().isEmpty()))
                 .access(RoomAccess::grantsOf, "rooms", "of-room.names")

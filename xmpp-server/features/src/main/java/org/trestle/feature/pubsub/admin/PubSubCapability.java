@@ -1,7 +1,6 @@
 package org.trestle.feature.pubsub.admin;
 
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
@@ -23,7 +22,7 @@ public final class PubSubCapability {
             .table("pubsub-nodes", DURABLE_STATE)
             .table("of-account.pubsub-members", DURABLE_STATE)
             .table("of-account.avatar", DURABLE_STATE)
-            .table("of-account.pubsub-remote", LIVE_STATE)
+            .liveTable("of-account.pubsub-remote", "It follows the presence of remote contacts, which they send again.")
             .access(PubSubAccess::grantsOf, "of-account.pubsub-members")
             .metric(
                     "xmpp.pubsub.notifications",

@@ -1,6 +1,5 @@
 package org.trestle.operations.backup.schedule;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
@@ -20,8 +19,7 @@ public final class BackupScheduleCapability {
                     (node, parts) -> new BackupScheduleCommands(parts.scheduler(), parts.queries()))
             .install(BackupScheduleCapability::install)
             .settings(BackupScheduleSections::all)
-            // The schedule is not backed up, because a restored cluster must not delete the original one's backups.
-            .table("backup-schedule", LIVE_STATE)
+            .liveTable("backup-schedule", "A restored cluster must not delete the backups of the original one.")
             .secret(StoredSecret.of(
                             "backup-schedule",
                             "set a new passphrase and access key with \"backup schedule set\"; the old passphrase still opens the existing backups",

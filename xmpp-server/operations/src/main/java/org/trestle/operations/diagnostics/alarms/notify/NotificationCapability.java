@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
-import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -14,7 +13,7 @@ public final class NotificationCapability {
             .commands(NotificationCommands::definitions, (node, parts) -> new NotificationCommands(parts.notifier()))
             .install((node, parts) -> node.hooks().addSecrets(parts::secrets))
             .options(NotificationConfig.REFERENCE, NotificationConfig::read)
-            .table("alarms-told", LIVE_STATE)
+            .liveTable("alarms-told", "It lists the alarms that have been sent. A restored cluster must send its own.")
             .build();
 
     private NotificationCapability() {}
