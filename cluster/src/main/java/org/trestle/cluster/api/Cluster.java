@@ -55,12 +55,6 @@ public interface Cluster {
     /** The first feature level at which a standby holds the acknowledged stanzas that wait for a recipient. */
     int LEVEL_CUSTODY = 11;
 
-    /** The first feature level at which an address of a pool keeps its instance and its settings between calls. */
-    int LEVEL_ADDRESS_HOMES = LEVEL_CUSTODY;
-
-    /** The first feature level at which every node removes the tag from a bridge's answer to a change of a call's settings. */
-    int LEVEL_CHANGE_TAGS = LEVEL_CUSTODY;
-
     /** The first feature level at which all members decode Jitsi Meet's percent-encoded tenants, and errors from malformed addresses. */
     int LEVEL_NONSTANDARD_ADDRESSES = LEVEL_CUSTODY;
 

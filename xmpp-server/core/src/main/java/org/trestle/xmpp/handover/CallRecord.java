@@ -69,7 +69,7 @@ final class CallRecord {
         this.now = now;
     }
 
-    /** Prepares the record of a pool with homes for an update. */
+    /** Prepares the record of a pool for an update. */
     void attachToHome(UnaryOperator<String> names) {
         hasHome = true;
         nameOfInstance = names;

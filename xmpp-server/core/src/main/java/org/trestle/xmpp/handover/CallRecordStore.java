@@ -251,7 +251,7 @@ public final class CallRecordStore {
                 rows.isEmpty() ? new CallRecord(call, now) : decode(rows, now).get(0);
         Map<String, byte[]> before = new HashMap<>();
         rows.forEach(row -> before.put(row.key(), row.value()));
-        if (ReadSet.untracked(() -> instances.pools().hasHomes(call.domain()))) {
+        if (ReadSet.untracked(() -> instances.pools().isPool(call.domain()))) {
             record.attachToHome(instance -> instances.nameOf(call.domain(), instance));
         }
         updates.forEach(each -> each.accept(record));

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -61,19 +60,15 @@ public final class CallRecorder {
 
     /** Returns a stanza as a connector must get it; see {@link ChangeTags}. */
     public Stanza tagged(Stanza stanza) {
-        if (!(stanza instanceof Iq request && request.isRequest()) || !usesTags()) {
+        if (!(stanza instanceof Iq request && request.isRequest())) {
             return stanza;
         }
         return changesSettings(request) ? ChangeTags.withId(request, idOf(request)) : ChangeTags.escape(request);
     }
 
-    private boolean usesTags() {
-        return instances.pools().cluster().level() >= Cluster.LEVEL_CHANGE_TAGS;
-    }
-
     /** Returns the ID of the bridge's answer to a change. The handover's own requests are recognized by theirs. */
     private String idOf(Iq change) {
-        return usesTags() && !change.id().startsWith(CallReplay.ID_PREFIX) ? ChangeTags.idOf(change) : change.id();
+        return change.id().startsWith(CallReplay.ID_PREFIX) ? change.id() : ChangeTags.idOf(change);
     }
 
     /** Notes a stanza that an endpoint has accepted for its peer. */
@@ -177,7 +172,7 @@ public final class CallRecorder {
         }
         CallRecord known = records.find(call);
         // The owner of a persistent room can change it from outside.
-        if (known == null && !records.isUpdating(call) && !instances.pools().hasHomes(call.domain())) {
+        if (known == null && !records.isUpdating(call) && !instances.pools().isPool(call.domain())) {
             return null;
         }
         boolean isFree = known != null && (known.isPrivileged(sender) || known.isPending(sender, idOf(request)));

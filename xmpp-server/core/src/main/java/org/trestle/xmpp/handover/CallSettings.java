@@ -322,7 +322,7 @@ final class CallSettings {
         }
     }
 
-    /** Writes the fields that only a pool with homes needs. */
+    /** Writes the fields that only a pool needs. */
     void writeLocation(DataOutputStream out) throws IOException {
         out.writeUTF(keeper);
         out.writeUTF(keeperName);

@@ -54,7 +54,7 @@ final class DirectSessionRecorder {
     /** Notes a stanza in either direction between an instance's address and a peer. Returns the commit, if there is one. */
     @Nullable
     CompletableFuture<?> onStanza(Stanza stanza, Jid address, Jid peer, String session) {
-        if (!instances.pools().hasHomes(address.domain())) {
+        if (!instances.pools().isPool(address.domain())) {
             return null;
         }
         Jid call = address.bare();

@@ -84,7 +84,7 @@ public final class ProtectedRoomGuard {
     }
 
     public boolean needsRestoration(Jid call, String session) {
-        CallRecord record = pools.hasHomes(call.domain()) ? records.findWithoutSeats(call) : null;
+        CallRecord record = pools.isPool(call.domain()) ? records.findWithoutSeats(call) : null;
         return record != null && record.settings().isMissingAt(BridgeInstances.idOf(session));
     }
 

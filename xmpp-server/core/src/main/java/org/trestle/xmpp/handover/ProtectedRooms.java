@@ -34,7 +34,7 @@ public record ProtectedRooms(Pools pools, List<String> domains) {
 
     private Stream<Jid> recorded(Predicate<CallSettings> matches) {
         return domains.stream()
-                .filter(pools::hasHomes)
+                .filter(pools::isPool)
                 .flatMap(domain ->
                         CallRecordStore.readWithIdleRooms(pools.cluster().tables(), domain).stream())
                 .filter(each -> each.settings().isProtected() && matches.test(each.settings()))

@@ -48,11 +48,6 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
         return new CallPlacementStore(cluster.tables());
     }
 
-    /** Returns whether all nodes know homes, and the other rows that came with them. Until then, only a join binds an address. */
-    public boolean hasHomes(String domain) {
-        return isPool(domain) && cluster.level() >= Cluster.LEVEL_ADDRESS_HOMES;
-    }
-
     public AddressHomeStore homes() {
         return new AddressHomeStore(cluster.tables());
     }

@@ -161,7 +161,7 @@ public final class CallPlacer implements AutoCloseable {
     }
 
     /** Orders instances by rendezvous hashing, which gives all nodes the same order for an address. */
-    static Comparator<PoolInstance> affinityTo(Jid subject) {
+    private static Comparator<PoolInstance> affinityTo(Jid subject) {
         long high = (long) subject.toString().hashCode() << Integer.SIZE;
         return Comparator.comparingInt(each -> Hashing.murmur3_32_fixed()
                 .hashLong(high | Integer.toUnsignedLong(each.name().hashCode()))
@@ -181,8 +181,7 @@ public final class CallPlacer implements AutoCloseable {
      * Places a call on the reserved instance unless it has a placement by then, and releases the reservation. The caller reads the
      * table afterwards. The stage fails with {@link StanzaErrorException} if the payer's share is used up.
      */
-    CompletionStage<?> place(
-            Jid call, Reservation reservation, State state, Principal payer, @Nullable AddressHome home) {
+    CompletionStage<?> place(Jid call, Reservation reservation, State state, Principal payer, AddressHome home) {
         CompletableFuture<Object> result = new CompletableFuture<>();
         result.whenComplete((done, failure) -> reservation.release());
         CompletableFuture<?> earlier;

@@ -102,26 +102,19 @@ public final class HomeAssigner implements AutoCloseable {
     /**
      * Returns the instance that gets the stanzas for an address without a placement, or null if the pool is empty. Without a home, that
      * is the oldest instance, which is the only choice that no other instance's arrival changes.
-     *
-     * @param subject what the nodes hash at a feature level without homes
      */
     @Nullable
-    PoolInstance instanceFor(Jid address, Jid subject) {
+    PoolInstance instanceFor(Jid address) {
         String domain = address.domain();
         List<PoolInstance> instances = pools.instances(domain);
         PoolInstance home = instanceOf(homes.find(address), instances);
-        boolean hasHomes = pools.hasHomes(domain);
+
         return home != null
                 ? home
                 : instances.stream()
-                        .min(Comparator.comparing((PoolInstance each) ->
-                                        hasHomes ? !pools.works(domain, each.holder()) : !each.isReady())
+                        .min(Comparator.comparing((PoolInstance each) -> !pools.works(domain, each.holder()))
                                 .thenComparing(each -> each.drain() != Drain.NONE)
-                                .thenComparing(
-                                        hasHomes
-                                                ? Comparator.comparing(
-                                                        each -> each.holder().since())
-                                                : CallPlacer.affinityTo(subject)))
+                                .thenComparing(each -> each.holder().since()))
                         .orElse(null);
     }
 
@@ -207,7 +200,7 @@ public final class HomeAssigner implements AutoCloseable {
         AddressHome next = moved(address, home, reservation.instance, standing, payer);
         // A room that stays closed gets no placement.
         boolean isClosed = rooms.needsRestoration(address, reservation.instance.session());
-        if (next == null || (isCall && !isClosed)) {
+        if (isCall && !isClosed) {
             return new PoolDecision.Wait(placer.place(address, reservation, State.RUNNING, payer, next));
         }
         reservation.release();
@@ -249,14 +242,11 @@ public final class HomeAssigner implements AutoCloseable {
                 : candidates(address, home, instances);
     }
 
-    /** Returns the home of an address on an instance, or null at a feature level without homes. */
-    @Nullable
+    /** Returns the home of an address on an instance. */
     AddressHome moved(Jid address, @Nullable AddressHome home, PoolInstance to, Standing standing, Principal payer) {
         Instant now = pools.timers().now();
-        return pools.hasHomes(address.domain())
-                ? (home == null ? AddressHome.of(address, to.name(), HomeBudget.creatorOf(payer), now) : home)
-                        .on(to.name(), standing, now)
-                : null;
+        return (home == null ? AddressHome.of(address, to.name(), HomeBudget.creatorOf(payer), now) : home)
+                .on(to.name(), standing, now);
     }
 
     /** Passes a call to another instance if its own has failed to begin it, and nobody else is in it. Returns null otherwise. */
@@ -365,7 +355,7 @@ public final class HomeAssigner implements AutoCloseable {
             accept(home, sender.name());
             return null;
         }
-        return next != null && (home != null || budget.tryAdd(payer)) ? homes.putIfIdle(next) : null;
+        return home != null || budget.tryAdd(payer) ? homes.putIfIdle(next) : null;
     }
 
     /** Ends another instance's placement once its call is over. Returns null if that call continues. */
@@ -401,8 +391,7 @@ public final class HomeAssigner implements AutoCloseable {
             home = AddressHome.of(call, owner, HomeBudget.creatorOf(Principal.SERVER), now)
                     .on(owner, Standing.ACCEPTED, now);
         }
-        return pools.placements()
-                .replace(call, placement, null, pools.hasHomes(call.domain()) ? rooms.afterCall(home, owner) : null);
+        return pools.placements().replace(call, placement, null, rooms.afterCall(home, owner));
     }
 
     /** Deletes the homes that exceed the budget or belong to no pool, in the domains that match. */

@@ -200,9 +200,7 @@ public final class OutlierDetector implements AutoCloseable {
 
     /** @param failed the instance that has failed the same request before, or null */
     CompletionStage<?> onAdmitted(Jid call, String session, @Nullable PoolInstance failed) {
-        if (!pools.hasHomes(call.domain())) {
-            return CompletableFuture.completedFuture(null);
-        }
+
         CompletionStage<?> served = pools.health().recordSuccess(session, CallKind.ADMISSION);
         return health.watch(served.thenCompose(done -> failed == null
                 ? CompletableFuture.completedFuture(null)

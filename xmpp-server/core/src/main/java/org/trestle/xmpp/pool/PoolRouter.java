@@ -81,14 +81,11 @@ public final class PoolRouter {
 
     public QueueKey queueOf(Envelope envelope) {
         Jid to = envelope.recipient();
-        Jid subject = subjectOf(envelope.stanza().from(), to);
+        Jid from = envelope.stanza().from();
+        Jid subject = to.local() == null && from != null ? from.bare() : to.bare();
         String asker = askerOf(envelope);
-        boolean isSeparate = asker != null && !asker.equals(sessionFor(subject, to));
+        boolean isSeparate = asker != null && !asker.equals(sessionFor(to));
         return new QueueKey(to.domain(), subject, isSeparate ? Objects.requireNonNull(asker) : "");
-    }
-
-    private static Jid subjectOf(@Nullable Jid from, Jid to) {
-        return to.local() == null && from != null ? from.bare() : to.bare();
     }
 
     /** Returns the session whose request a stanza answers, or whose stanza the server returns, if it is still in the pool. */
@@ -106,18 +103,18 @@ public final class PoolRouter {
         return null;
     }
 
-    /** Returns the connection that now receives the stanzas between two addresses, or null. */
-    public @Nullable ComponentConnectionEntry connectionFor(Jid from, Jid to) {
-        String session = sessionFor(subjectOf(from, to), to);
+    /** Returns the connection that now receives the stanzas for an address, or null. */
+    public @Nullable ComponentConnectionEntry connectionFor(Jid to) {
+        String session = sessionFor(to);
         return session == null ? null : pools.connectionOf(session);
     }
 
-    private @Nullable String sessionFor(Jid subject, Jid to) {
+    private @Nullable String sessionFor(Jid to) {
         CallPlacement placement = pools.placements().find(to);
         if (placement != null) {
             return placement.session();
         }
-        PoolInstance instance = homes.instanceFor(to, subject);
+        PoolInstance instance = homes.instanceFor(to);
         return instance == null ? null : instance.session();
     }
 
@@ -136,7 +133,7 @@ public final class PoolRouter {
         }
         Jid to = envelope.recipient();
         CallPlacement placement = pools.placements().find(to);
-        AddressUse use = useOf(envelope.stanza(), to);
+        AddressUse use = to.local() == null ? AddressUse.NONE : AddressUse.of(envelope.stanza());
         if (placement == null && use != AddressUse.NONE && isOtherSpellingOfAHome(to)) {
             return new PoolDecision.Refuse(OTHER_SPELLING);
         }
@@ -155,8 +152,7 @@ public final class PoolRouter {
         if (assignment != null) {
             return assignment;
         }
-        PoolInstance instance =
-                homes.instanceFor(to, subjectOf(envelope.stanza().from(), to));
+        PoolInstance instance = homes.instanceFor(to);
         if (instance == null) {
             return new PoolDecision.NoInstance();
         }
@@ -175,11 +171,6 @@ public final class PoolRouter {
                 && pools.leases().poolOf(answer.recipient().domain()).values().stream()
                         .flatMap(lease -> lease.history().stream())
                         .anyMatch(ending -> RequestTags.isAnswerFor(answer.stanza(), ending.session()));
-    }
-
-    private AddressUse useOf(Stanza stanza, Jid to) {
-        AddressUse use = to.local() == null ? AddressUse.NONE : AddressUse.of(stanza);
-        return use == AddressUse.JOIN || pools.hasHomes(to.domain()) ? use : AddressUse.NONE;
     }
 
     private PoolDecision decideByPlacement(CallPlacement placement, Stanza stanza, AddressUse use, boolean isResent) {
@@ -260,7 +251,7 @@ public final class PoolRouter {
     public void onDelivered(Stanza stanza, String session) {
         Jid to = stanza.to();
         Jid from = stanza.from();
-        if (to != null && from != null && to.local() != null && pools.hasHomes(to.domain())) {
+        if (to != null && from != null && to.local() != null && pools.isPool(to.domain())) {
             outliers.onDelivered(stanza, to.bare(), from, session);
         }
     }
@@ -272,7 +263,7 @@ public final class PoolRouter {
      */
     public @Nullable CompletionStage<?> onSent(Stanza stanza, String session, boolean isNext) {
         Jid from = stanza.from();
-        if (from == null || from.local() == null || !pools.hasHomes(from.domain())) {
+        if (from == null || from.local() == null || !pools.isPool(from.domain())) {
             return null;
         }
         CompletionStage<?> failure = outliers.onSent(stanza, from.bare(), session);

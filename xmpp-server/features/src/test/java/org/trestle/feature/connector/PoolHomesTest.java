@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.BridgeDrains;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -242,24 +241,6 @@ final class PoolHomesTest extends PoolFixture {
         setPool(false);
         pass(7);
         assertEquals(List.of(), pools.homes().all());
-    }
-
-    @Test
-    void aCallFromBeforeTheUpgradeLeavesAHome() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        startWorkingPool("a", "b");
-        Peer ann = user("ann");
-        join(ann, "call");
-        ann.send(jingle(null, call("n"), "session-initiate"));
-        reached(ann, call("n"));
-        assertEquals(List.of(), pools.homes().all());
-        assertNull(pools.placements().find(call("n")));
-
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ADDRESS_HOMES);
-        String owner = ownerOf("call").name;
-        leave(ann, "call");
-        pass(40);
-        assertEquals(owner, pools.homes().find(call("call")).instance());
     }
 
     private static Stanza stanza(String kind, Jid from, Jid to) {

@@ -120,7 +120,7 @@ final class ComponentDepartureAnnouncer {
         long index = directory.appliedIndex();
         recent.add(from, to, index, true);
         ComponentConnectionEntry active =
-                pools.isPool(to.domain()) ? pools.connectionFor(from.jid(), to) : directory.active(to.domain());
+                pools.isPool(to.domain()) ? pools.connectionFor(to) : directory.active(to.domain());
         if (active != null && (isLate || active.node().equals(cluster.self()))) {
             meters.announced();
             router.accept(ComponentDepartures.of(from.jid(), to, isLate ? 0 : index));
