@@ -50,7 +50,15 @@ final class ReleasedSurfaceTest {
     private static Set<String> released(String kind) throws IOException {
         Set<String> items = new TreeSet<>();
         for (String release : List.of(
-                "b93d099", "f69d8dc0", "69846306", "6b32529a", "a3c45704", "ccea2428", "ecafed2a", "1cc43c48")) {
+                "b93d099",
+                "f69d8dc0",
+                "69846306",
+                "6b32529a",
+                "a3c45704",
+                "ccea2428",
+                "ecafed2a",
+                "1cc43c48",
+                "97ecffbd")) {
             try (InputStream file = Objects.requireNonNull(
                     ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-" + release + ".txt"))) {
                 List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 to 10 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 11 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -416,7 +417,6 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelTen() throws Exception {
         open("data-1cc43c48.tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
@@ -439,12 +439,97 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelTenIsRestored() throws Exception {
         NodeProcess node = restore("data-1cc43c48.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
         hasTheSettingsOfLevelTen(node);
         prunesWhatTheReleasedRecordManages();
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelEleven() throws Exception {
+        open("data-97ecffbd.tar.gz");
+        ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
+        for (NodeProcess node : nodes) {
+            content.assertCompleteOn(node, secret("bob@"));
+            hasTheSettingsOfLevelEleven(node);
+        }
+        if (Instant.now().isBefore(INVITATION_EXPIRY)) {
+            assertOutputContains(nodes.get(0), "xmpp invite list", "83ca6ef56d6e", "newcomer@trestle.test");
+        }
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "97ecffbd");
+        for (String file : List.of("settings-1.2.conf", "export-1.2.conf", "settings-1.4.conf", "settings-1.5.conf")) {
+            assertContains(settings("diff", file, "--json"), "\"differs\":false");
+        }
+        // Only cb3 was drained.
+        assertOutputContains(nodes.get(1), "xmpp callbridge undrain cb1 --json", "\"changed\":false");
+        assertOutputContains(nodes.get(1), "xmpp callbridge undrain cb3 --json", "\"changed\":true");
+        prunesWhatTheReleasedRecordManages();
+        theReleasedConnectorConfigurationWorks();
+        anotherInstanceGetsTheSettingsOfTheRecordedRoomBeforeItsFirstUser();
+    }
+
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelElevenIsRestored() throws Exception {
+        NodeProcess node = restore("data-97ecffbd.tar.gz");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelEleven(node);
+        prunesWhatTheReleasedRecordManages();
+    }
+
+    /** The room's home does not run. The test plays a program that does not have the room, and accepts every request. */
+    private void anotherInstanceGetsTheSettingsOfTheRecordedRoomBeforeItsFirstUser() throws Exception {
+        String room = "board@cb6.trestle.test";
+        try (ConnectorProcess connector = new ConnectorProcess(nodes.get(0), "second", "cb6");
+                RawClient alice = RawClient.tls(nodes.get(1), "127.0.0.1")) {
+            connector.start();
+            try (RawClient program = connectProgram(connector, "cb6")) {
+                alice.login("trestle.test", "alice", secret("alice@"));
+                alice.write("<presence to='" + room + "/alice'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
+
+                String before = acceptRequestsUntilStanzaTo(program, room + "/alice");
+
+                assertContains(before, "<value>sesame</value>");
+                assertTrue(before.matches("(?s).*<item(?=[^>]*'outcast')[^>]*'bob@trestle.test'.*"), before);
+            }
+        }
+    }
+
+    private RawClient connectProgram(ConnectorProcess connector, String bridge) throws IOException {
+        RawClient program =
+                new RawClient(new Socket(), "127.0.0.1", new InetSocketAddress("127.0.0.1", connector.componentPort()));
+        program.write("<stream:stream xmlns='jabber:component:accept'"
+                + " xmlns:stream='http://etherx.jabber.org/streams' to='" + bridge + ".trestle.test'>");
+        String id = RawClient.attribute(program.await("<stream:stream[^>]*>"), "id");
+        String secret = Files.readString(directory.resolve(bridge + ".secret")).strip();
+        program.write("<handshake>" + TestComponent.digest(id + secret) + "</handshake>");
+        program.await("<handshake");
+        return program;
+    }
+
+    /** Answers as a room service, and returns the stanzas that it has received before the first one for the address. */
+    private static String acceptRequestsUntilStanzaTo(RawClient program, String address) throws IOException {
+        StringBuilder received = new StringBuilder();
+        while (true) {
+            String stanza = program.await("(?s)<(iq|presence)[^>]*?(/>|>.*?</\\1>)");
+            String to = RawClient.attribute(stanza, "to");
+            if (to.equals(address)) {
+                return received.toString();
+            }
+            received.append(stanza);
+            String addresses = " from='" + to + "' to='" + RawClient.attribute(stanza, "from") + "'";
+            if (stanza.startsWith("<iq")) {
+                program.write("<iq type='result' id='" + RawClient.attribute(stanza, "id") + "'" + addresses + "/>");
+            } else {
+                boolean leaves = stanza.contains("type='unavailable'");
+                program.write("<presence" + addresses + (leaves ? " type='unavailable'" : "")
+                        + "><x xmlns='http://jabber.org/protocol/muc#user'><item affiliation='owner' role='"
+                        + (leaves ? "none'/>" : "moderator'/><status code='201'/>")
+                        + "<status code='110'/></x></presence>");
+            }
+        }
     }
 
     /** This version never applies the complete file, so only the record that the release has written names the space. */
@@ -503,12 +588,27 @@ final class ReleasedDataIT {
         hasTheEntriesOfTheSettingsFile(node);
         hasTheEntriesOfTheManagedFile(node);
         assertOutputContains(node, "xmpp component list", "irc.test", "90-FF", "rooms.sms.trestle.test", "3A-81");
+        hasThePool(node, "cb7", "handover = true[^}]*");
+    }
+
+    private void hasTheSettingsOfLevelEleven(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "fC0KfNk9utjIU-uRNkFr1w", "eUzkHvv7H0Fr9paiAb1");
+        hasTheGuestAndCallSettings(node, "WW0TYv-TzZ6ebtiGTGKzWg");
+        hasTheEntriesOfTheSettingsFile(node);
+        hasTheEntriesOfTheManagedFile(node);
+        assertOutputContains(node, "xmpp component list", "irc.test", "45-B3", "rooms.sms.trestle.test", "2B-6D");
+        hasThePool(node, "cb7", "handover = true[^}]*");
+        hasThePool(node, "cb6", "");
+    }
+
+    /** @param otherOptions a pattern for the options that precede {@code pool} in an export */
+    private void hasThePool(NodeProcess node, String name, String otherOptions) throws IOException {
         assertOutputContains(
                 node,
                 "xmpp callbridge list --show-secrets",
-                Files.readString(directory.resolve("cb7.secret")).strip());
+                Files.readString(directory.resolve(name + ".secret")).strip());
         String export = node.list("settings", "export");
-        assertTrue(export.matches("(?s).*\\bcb7 \\{[^}]*}[^}]*handover = true[^}]*pool = true.*"), export);
+        assertTrue(export.matches("(?s).*\\b" + name + " \\{[^}]*}[^}]*" + otherOptions + "pool = true.*"), export);
     }
 
     private void hasTheEntriesOfTheManagedFile(NodeProcess node) throws IOException {
