@@ -9,17 +9,23 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
 
-/** Debian's PostgreSQL for tests, on loopback. It refuses to run as root, so root runs it as the user nobody. */
+/** The newest installed PostgreSQL for tests, on loopback. It refuses to run as root, so root runs it as the user nobody. */
 public final class PostgresServer implements AutoCloseable {
     public static final String USER = "trestle";
     public static final String PASSWORD = "pg secret's &?";
+
+    /** Where Debian and {@code .ci/install} put a directory for each major version. */
+    private static final List<String> INSTALLATIONS = List.of("/usr/lib/postgresql", "/opt/trestle-test-postgresql");
 
     private static final String PGBOUNCER = "/usr/sbin/pgbouncer";
     private static final boolean ROOT = System.getProperty("user.name").equals("root");
@@ -38,10 +44,8 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     private PostgresServer(@Nullable PostgresServer primary) throws IOException {
-        File[] versions =
-                new File("/usr/lib/postgresql").listFiles(version -> new File(version, "bin/initdb").exists());
-        assumeTrue(versions != null && versions.length > 0, "PostgreSQL is not installed");
-        programs = Objects.requireNonNull(versions)[0].toPath().resolve("bin");
+        programs = newestPrograms();
+        System.out.println("the test uses the PostgreSQL in " + programs);
         // The directory of the test may be closed to other users.
         directory = Files.createTempDirectory(Path.of("/tmp"), "trestle-postgres-");
         Path password = Files.writeString(directory.resolve("password"), PASSWORD);
@@ -74,6 +78,17 @@ public final class PostgresServer implements AutoCloseable {
                 "--no-locale",
                 "--no-sync");
         start();
+    }
+
+    private static Path newestPrograms() {
+        Optional<File> newest = INSTALLATIONS.stream()
+                .map(parent -> new File(parent).listFiles())
+                .filter(Objects::nonNull)
+                .flatMap(Arrays::stream)
+                .filter(version -> version.getName().matches("\\d+") && new File(version, "bin/initdb").exists())
+                .max(Comparator.comparingInt(version -> Integer.parseInt(version.getName())));
+        assumeTrue(newest.isPresent(), "PostgreSQL is not installed");
+        return newest.orElseThrow().toPath().resolve("bin");
     }
 
     private ProcessBuilder process(String program, Path output, String... arguments) {
