@@ -38,6 +38,14 @@ public final class Programs {
                 "skipped: " + module + " is not installed (Debian: python3-" + module + ")");
     }
 
+    /** Runs a script of {@code src/test/sh} that downloads and builds something once, and returns the path that it prints last. */
+    public static String built(String script) throws IOException, InterruptedException {
+        return Shell.run("system-tests/src/test/sh/" + script)
+                .lines()
+                .reduce((earlier, later) -> later)
+                .orElseThrow();
+    }
+
     /** Skips the test, with the reason, if a program is missing. */
     public static void need(String... names) {
         for (String name : names) {
