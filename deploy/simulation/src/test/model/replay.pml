@@ -14,7 +14,7 @@
  *
  * Assumed: Raft; a reliable, ordered link for each sender and recipient epoch; that a failover finds the newest replica, which takes no
  * records afterwards; that a standby derives the stanzas of the log; and that a client gets only what its replica has.
- * Omitted: continuing without a standby, and changing it; sessions that end, for which see owed.pml; several senders or recipients, and so
+ * Omitted: continuing without a standby, and changing it; sessions that end; several senders or recipients, and so
  * bare addresses and carbons; a replay that is routed differently; stanzas that use both paths; offline storage; presence; requests to the
  * server; components; federation; full queues; event loops; and wrapping numbers.
  */

@@ -29,22 +29,10 @@ public interface Cluster {
     int LEVEL_VERIFIED_DATA = 6;
 
     /**
-     * The first feature level (cluster protocol version) at which all members serve connectors, and record the source
-     * of the rights that they store.
-     */
-    int LEVEL_CONNECTORS_AND_GRANTS = 7;
-
-    /**
      * The first feature level (cluster protocol version) at which all members commit a change only if what it has read
      * still holds. The other frames and row encodings of release 1.2.0 depend on it too.
      */
     int LEVEL_READ_CONDITIONS = 8;
-
-    /**
-     * The first feature level (cluster protocol version) at which all members check the term of a bridge's lease where
-     * they deliver its stanzas. The other frames and row encodings of release 1.3.0 depend on it too.
-     */
-    int LEVEL_FENCED_DELIVERY = 9;
 
     /**
      * The first feature level (cluster protocol version) at which all members hand over calls in a defined order. The
@@ -54,12 +42,6 @@ public interface Cluster {
 
     /** The first feature level at which a standby holds the acknowledged stanzas that wait for a recipient. */
     int LEVEL_CUSTODY = 11;
-
-    /** The first feature level at which all members decode Jitsi Meet's percent-encoded tenants, and errors from malformed addresses. */
-    int LEVEL_NONSTANDARD_ADDRESSES = LEVEL_CUSTODY;
-
-    /** The first feature level at which all members limit a meeting's new moderator to the permissions of the one who promotes it. */
-    int LEVEL_INHERITED_PERMISSIONS = LEVEL_CUSTODY;
 
     /**
      * The first feature level at which a pool's record of a room changes only by what the bridge has confirmed. The other frames

@@ -70,8 +70,8 @@ final class FeatureLevelTest {
     @Test
     void theLogOfALevelBelowTenStoresNoReachedLevel() {
         recordLevel(A, Cluster.LEVEL_ORDERED_HANDOVER);
-        recordLevel(B, Cluster.LEVEL_FENCED_DELIVERY);
-        assertEquals(Cluster.LEVEL_FENCED_DELIVERY, machine.state.level());
+        recordLevel(B, Cluster.LEVEL_READ_CONDITIONS);
+        assertEquals(Cluster.LEVEL_READ_CONDITIONS, machine.state.level());
         assertNull(rows().get(FeatureLevel.REACHED), "a member of 1.3.0 would not have this row");
     }
 

@@ -423,11 +423,6 @@ final class RoutingAndSessionWiring {
         }
 
         @Override
-        public boolean supportsNonstandardAddresses() {
-            return router.supportsNonstandardAddresses();
-        }
-
-        @Override
         public boolean isServiceDomain(String domain) {
             return router.isServiceDomain(domain);
         }
@@ -476,7 +471,6 @@ final class RoutingAndSessionWiring {
             context.commits().tick();
             unbinds.tick();
             router.tick();
-            replicator.tick();
             guests.tick();
             if (cluster.serving() && cluster.hasValidLease()) {
                 connectors.tick();

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -286,21 +285,6 @@ final class CustodyTest extends SmallMemoryCluster {
 
         assertAcknowledged(Sender.CONNECTOR, sender);
         gateway.expectMessage("confirmed");
-    }
-
-    @Test
-    void duringAnUpgradeTheAcknowledgementWaitsForTheRecipient() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        gateway.blockWrites();
-        Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
-        send(sender, GATEWAY, "waits");
-        CompletableFuture<Integer> acknowledged = sender.safe();
-        passMillis(2_000);
-        assertFalse(acknowledged.isDone());
-
-        cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_CUSTODY);
-        passMillis(1_000);
-        assertEquals(1, acknowledged.getNow(null));
     }
 
     @ParameterizedTest

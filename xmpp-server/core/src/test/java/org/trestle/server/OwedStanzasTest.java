@@ -8,20 +8,15 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.FrameType;
 
-/** The stanzas that a resumption has counted while they wait for a bridge, after their session has ended. Before custody, the replica of the session holds them. */
-@ParameterizedClass
-@ValueSource(ints = {Cluster.LEVEL_ORDERED_HANDOVER, Cluster.LEVEL_CUSTODY})
+/** The stanzas that a resumption has counted while they wait for a bridge, after their session has ended. */
 @Tag("slow")
 @Tag("selection")
 final class OwedStanzasTest extends SmallMemoryCluster {
@@ -37,14 +32,10 @@ final class OwedStanzasTest extends SmallMemoryCluster {
         ENDED_LOST_AND_REVOKED
     }
 
-    @Parameter
-    int level;
-
     private Peer bridge;
 
     @BeforeEach
     void connect() throws Exception {
-        cluster.nodes.forEach(node -> node.maxLevel = level);
         await(cluster.node(0).accounts.add(ALICE, "a password that is good", false));
         bridge = cluster.node(2).component("cb1");
     }

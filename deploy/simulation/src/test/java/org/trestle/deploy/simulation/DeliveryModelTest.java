@@ -53,13 +53,7 @@ final class DeliveryModelTest {
         "custody.pml, NO_TAKEOVER, LOST",
         "custody.pml, NO_CLAIM, REORDERED",
         "custody.pml, ANY_REPLICA_COVERS, REORDERED",
-        "custody.pml, GIVE_UP EARLY_ERROR, FALSE_ERROR",
-        "owed.pml, EARLY_COUNT=0, holds",
-        "owed.pml, WAIT_FOR_COMPONENT, STUCK",
-        "owed.pml, EARLY_COUNT, LOST",
-        "owed.pml, DISCARD_AT_END, LOST",
-        "owed.pml, EARLY_DELETE, LOST",
-        "owed.pml, NO_REROUTE, LOST"
+        "custody.pml, GIVE_UP EARLY_ERROR, FALSE_ERROR"
     })
     void spinFindsTheExpectedResult(String model, String switches, String expected) throws Exception {
         Files.copy(MODELS.resolve(model), directory.resolve(model));

@@ -157,11 +157,6 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         return ++lastPosition;
     }
 
-    /** Returns whether all members support custody. Until then, an acknowledgement waits for the recipient. */
-    public boolean isEnabled() {
-        return cluster.level() >= Cluster.LEVEL_CUSTODY;
-    }
-
     // The following methods prepare a sender's acknowledgement.
 
     /** See {@link WaitingStanzas#mark}. */
@@ -175,9 +170,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
      */
     public @Nullable CompletionStage<?> awaitRecipients(Endpoint sender, long mark) {
         WaitingStanza oldest = waiting.oldest(sender, mark);
-        if (oldest == null
-                || (isEnabled()
-                        && (timers.nanos() - oldest.sinceNanos() >= DELAY.toNanos() || owes(sender.address())))) {
+        if (oldest == null || isDue(oldest, sender)) {
             return null;
         }
         CompletionStage<Void> pause = Retry.pause(timers, CHECK_INTERVAL);
@@ -185,12 +178,16 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         return oldest.session() == null ? pause : pause.runAfterEither(oldest.awaitSettled(), () -> {});
     }
 
+    private boolean isDue(WaitingStanza oldest, Endpoint sender) {
+        return timers.nanos() - oldest.sinceNanos() >= DELAY.toNanos() || owes(sender.address());
+    }
+
     /**
      * Takes a sender's waiting stanzas up to the mark, and runs {@code task} on its event loop when the standby has all its owed stanzas.
      * The other nodes must have acknowledged its earlier frames, so that no owed stanza can overtake one that would be lost with this node.
      */
     public void take(Endpoint sender, long mark, Runnable task) {
-        if (!isEnabled() || sender.willResend()) {
+        if (sender.willResend()) {
             task.run();
             return;
         }
@@ -278,7 +275,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         Claim claim = new Claim(cluster, timers, sender.address());
         long index;
         synchronized (lock) {
-            if (isClosed || !isEnabled() || !cluster.serving()) {
+            if (isClosed || !cluster.serving()) {
                 return CompletableFuture.completedFuture(null);
             }
             claims.put(claim, sender.address());
@@ -488,11 +485,6 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             running = List.copyOf(claims.keySet());
         }
         running.forEach(Claim::cancel);
-    }
-
-    /** Starts the replication when the cluster has reached the feature level. Called about once a second. */
-    public void tick() {
-        replicator.startIfIncomplete();
     }
 
     /** Ends the server's part while its node keeps running. The standby takes over its owed stanzas. */

@@ -166,15 +166,6 @@ final class CustodyReplicator {
         }
     }
 
-    void startIfIncomplete() {
-        synchronized (lock) {
-            if (isComplete || chosen == null) {
-                return;
-            }
-        }
-        schedule();
-    }
-
     /** Makes {@link #advance} run on an event loop. Callers may hold locks, and the changes of one loop iteration share a request. */
     void schedule() {
         synchronized (lock) {
@@ -197,7 +188,7 @@ final class CustodyReplicator {
             if (epoch == 0 && cluster.serving()) {
                 epoch = cluster.standbys().epochOf(cluster.self());
             }
-            if (isClosed || epoch == 0 || cluster.level() < Cluster.LEVEL_CUSTODY) {
+            if (isClosed || epoch == 0) {
                 return;
             }
             followChoice();

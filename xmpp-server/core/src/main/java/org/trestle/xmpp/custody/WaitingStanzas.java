@@ -6,18 +6,13 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.protocol.connector.SequenceId;
-import org.trestle.protocol.stanza.Presence;
-import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.QueueTicket;
@@ -203,32 +198,5 @@ public final class WaitingStanzas {
     /** Returns whether a stanza of the sender would be lost with this node. Runs on the sender's event loop. */
     public boolean has(Endpoint sender) {
         return oldest(sender, Long.MAX_VALUE) != null;
-    }
-
-    // The following methods serve resumptions below the feature level of custody.
-
-    /** Returns a stage that completes when one of a session's stanzas leaves the buffer for a failover, or null if none is there. */
-    public @Nullable CompletionStage<?> awaitBuffered(String session) {
-        List<WaitingStanza> first = find(session, each -> each.session() != null, 1);
-        return first.isEmpty() ? null : first.get(0).awaitSettled();
-    }
-
-    /** Returns the sessions for whose failover a session's stanzas are buffered. */
-    public List<BufferedRecipient> bufferedRecipientsOf(String session) {
-        return find(session, each -> true, Integer.MAX_VALUE).stream()
-                .map(WaitingStanza::session)
-                .filter(Objects::nonNull)
-                .distinct()
-                .toList();
-    }
-
-    /** Passes on a session's messages and IQs that no component has confirmed yet, with their numbers. */
-    public void forEachForComponent(String session, ObjIntConsumer<Stanza> consumer) {
-        for (WaitingStanza each : find(session, any -> any.session() == null, Integer.MAX_VALUE)) {
-            Envelope envelope = each.envelope();
-            if (envelope.sequenceId().equals(session) && !(envelope.stanza() instanceof Presence) && each.isWaiting()) {
-                consumer.accept(envelope.stanza(), envelope.sequenceNumber());
-            }
-        }
     }
 }

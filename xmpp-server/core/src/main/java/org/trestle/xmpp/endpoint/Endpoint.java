@@ -536,10 +536,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     @Override
     public void answered(@Nullable Stanza reply) {
         if (reply != null) {
-            Jid from = reply.from();
-            boolean isReplicable =
-                    from == null || from.isStandard() || context().router().supportsNonstandardAddresses();
-            deliver(isReplicable ? reply : reply.withFrom(null), null);
+            deliver(reply, null);
         }
     }
 

@@ -77,11 +77,6 @@ public interface StanzaRouter {
     /** Sends the subscribers on another server the presence of this node's sessions again, and the recent departures. Thread-safe. */
     default void repeatPresenceTo(String remoteDomain) {}
 
-    /** Returns whether all nodes can decode an address that is not {@linkplain Jid#isStandard standard}. */
-    default boolean supportsNonstandardAddresses() {
-        return false;
-    }
-
     /** Returns whether a feature of this server serves the domain. */
     default boolean isServiceDomain(String domain) {
         return false;

@@ -341,10 +341,7 @@ public final class ConnectorLeases {
             }
             Pairing pairing = pings == null ? lease.pairing() : lease.pairing().withPings(pings);
             return lease.withHolder(holder.withProgram(program))
-                    .withPairing(
-                            isStopping && cluster.level() >= Cluster.LEVEL_CUSTODY
-                                    ? pairing.withStopping(true)
-                                    : pairing);
+                    .withPairing(isStopping ? pairing.withStopping(true) : pairing);
         });
     }
 

@@ -23,7 +23,7 @@ import org.trestle.protocol.connector.ProgramState;
  * vacant in between, until the connections of the former holder have left the session directory.
  *
  * @param holder null while the lease is vacant
- * @param successor the only instance that may acquire the lease next, or an empty string if any may; from feature level 10 on, it can
+ * @param successor the only instance that may acquire the lease next, or an empty string if any may; it can
  *     be chosen while there is a holder, which must then yield
  * @param history the latest holders that have lost the lease, newest first
  */

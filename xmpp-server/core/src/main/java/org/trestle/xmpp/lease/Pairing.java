@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.connector.PingHabit;
 
 /**
- * The part of a {@link Lease} that outlasts its holders. Any other value than {@link #NONE} requires feature level 10.
+ * The part of a {@link Lease} that outlasts its holders.
  *
  * @param pings the habit of the last active program
  * @param standbySeen when a standby was first or last listed, or null if the address is not expected to have one
  * @param requestedSwitch the operator's invitation that no standby has accepted yet, or null
- * @param isStopping whether the next holder must wait until the present one has stopped its program; this requires feature level 11
+ * @param isStopping whether the next holder must wait until the present one has stopped its program
  */
 public record Pairing(
         PingHabit pings,

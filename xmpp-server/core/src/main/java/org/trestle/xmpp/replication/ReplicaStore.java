@@ -42,9 +42,6 @@ final class ReplicaStore implements SessionReplicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /** A snapshot that is followed by a journal of fingerprints. Only release 1.4.0 sends it. */
-    static final int JOURNALED_SNAPSHOT = 22;
-
     /** A snapshot that is followed by a journal of stanzas. */
     static final int REPLAY_SNAPSHOT = 24;
 
@@ -61,7 +58,6 @@ final class ReplicaStore implements SessionReplicas {
     private final FailoverRouting router;
     private final Timers timers;
     private final StreamManagementLimits limits;
-    private final JidPriorityClassifier priorities;
     private final BoundedSessionReplicaMap replicas;
     private final ExpectedReplicas expected;
     private final ReplicaRecovery recovery;
@@ -124,7 +120,6 @@ final class ReplicaStore implements SessionReplicas {
         this.router = router;
         this.timers = timers;
         this.limits = limits;
-        this.priorities = priorities;
         this.replicas = new BoundedSessionReplicaMap(budget, priorities, this::onDiscarded);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
         this.transfers = new TransferStates(cluster, router, timers, budget.limit());
@@ -179,7 +174,7 @@ final class ReplicaStore implements SessionReplicas {
                 applyBuffered(session, BufferedStanzaRecord.read(frame.skipBytes(1)));
                 continue;
             }
-            boolean isSnapshot = kind == SNAPSHOT || kind == JOURNALED_SNAPSHOT || kind == REPLAY_SNAPSHOT;
+            boolean isSnapshot = kind == SNAPSHOT || kind == REPLAY_SNAPSHOT;
             if (kind != DELETE && !isSnapshot && !from.equals(sources.getOrDefault(session, from))) {
                 // A record of the session's previous node has arrived late, for example after a partition. It changes
                 // that node's state of the session, and would corrupt the counts and the queue of the newer replica.
@@ -243,7 +238,6 @@ final class ReplicaStore implements SessionReplicas {
 
     private void applySnapshot(NodeId from, String session, SessionReplica snapshot) {
         SessionReplica previous = replicas.get(session);
-        snapshot.recordAccount(cluster.tables());
         replicas.put(session, snapshot);
         sources.put(session, from);
         // The previous node may have sent this snapshot just before it applied the move, for example in a rebalance.
@@ -559,7 +553,6 @@ final class ReplicaStore implements SessionReplicas {
                 .exceptionally(failure -> replica)
                 .thenAccept(complete -> cluster.bus().loop().execute(() -> {
                     synchronized (complete) {
-                        complete.routeOwed(router, session, cluster.tables(), priorities);
                         complete.rerouteUnacknowledged(router, session, timers.now());
                     }
                 }));
@@ -635,7 +628,6 @@ final class ReplicaStore implements SessionReplicas {
     private void removeUnused() {
         Set<SessionReplica> found = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
         Map<SessionReplica, Binding> departed = new LinkedHashMap<>();
-        Map<SessionReplica, String> owing = new LinkedHashMap<>();
         Map<NodeId, Boolean> elsewhere = new HashMap<>();
         if (cluster.hasValidLease()) {
             replicas.removeIf((session, replica) -> {
@@ -647,8 +639,6 @@ final class ReplicaStore implements SessionReplicas {
                 if (isUnused && !unused.contains(replica)) {
                     if (binding != null && departures.containsKey(session)) {
                         departed.put(replica, binding);
-                    } else if (binding == null && replica.hasOwed()) {
-                        owing.put(replica, session);
                     } else {
                         found.add(replica);
                     }
@@ -663,20 +653,7 @@ final class ReplicaStore implements SessionReplicas {
                 found.add(replica);
             }
         }));
-        owing.forEach((replica, session) -> mayStillOwe(session).thenAccept(owes -> {
-            if (!owes) {
-                found.add(replica);
-            }
-        }));
         unused = found;
-    }
-
-    /** The owed stanzas of an ended session can wait for a component for any time, and its node may fail meanwhile. */
-    private CompletionStage<Boolean> mayStillOwe(String session) {
-        NodeId node = ended.get(session);
-        return node == null
-                ? CompletableFuture.completedFuture(false)
-                : SessionReplicator.queuesStanzasOf(cluster, node, session).exceptionally(unanswered -> true);
     }
 
     void close() {

@@ -138,13 +138,6 @@ final class ReplicaWriter implements StreamManagementReplication {
     }
 
     @Override
-    public void replicateOwed(ReplayJournal journal, int number) {
-        if (isWriting()) {
-            SessionReplica.writeOwed(replicator.nextRecord(session), journal, number);
-        }
-    }
-
-    @Override
     public @Nullable CompletionStage<?> awaitJournal() {
         return isWriting() && stream.inbound().journal() != null ? replicator.awaitReplicated(session) : null;
     }
@@ -189,8 +182,7 @@ final class ReplicaWriter implements StreamManagementReplication {
         switchOff();
         reroute.run();
         if (hasReplica) {
-            ReplayJournal journal = stream.inbound().journal();
-            replicator.deleteReplicaWhenSafe(session, journal != null && journal.hasOwed());
+            replicator.deleteReplicaWhenSafe(session);
         }
     }
 

@@ -206,7 +206,7 @@ final class SessionMigration implements RemoteResumption {
 
     /**
      * Asks the node of a waiting session whether it has that session's state. The senders forget their archived messages at a move, so a
-     * session without a state must end where it waits. The result is true without an answer, which the previous release never gives.
+     * session without a state must end where it waits. The result is true without an answer.
      */
     CompletionStage<Boolean> isAdoptable(Binding session) {
         return session.waiting()

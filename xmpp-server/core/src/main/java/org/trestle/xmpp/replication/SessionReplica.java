@@ -17,25 +17,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
-import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.Tables;
-import org.trestle.protocol.jid.FullJid;
-import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
-import org.trestle.xmpp.endpoint.duplicate.FingerprintJournalCodec;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
-import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
-import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
-import org.trestle.xmpp.session.SessionAttributes;
-import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
 
 /**
@@ -60,15 +51,17 @@ final class SessionReplica {
     private static final int DEFERRED = 20;
     private static final int DEFERRED_SENT = 21;
 
-    /** The record of an entry of a journal of fingerprints. Only release 1.4.0 sends it. */
-    private static final int RECEIVED = 23;
-
-    // The records of an entry of the ReplayJournal, and of its becoming owed.
+    /** The record of an entry of the {@link ReplayJournal}. */
     private static final int ACCEPTED = 25;
-    private static final int OWED = 26;
+
+    /** Only release 1.5.0 sends this record; see {@link ReplayJournal#skipMark}. */
+    private static final int MARK = 26;
 
     /** The record of one changed attribute. */
     private static final int ATTRIBUTE = 30;
+
+    /** The released format of a transfer has this many zeros before the journal. */
+    private static final int JOURNAL_PADDING_BYTES = 6;
 
     // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
     // presence record.
@@ -115,7 +108,6 @@ final class SessionReplica {
     private long presentBytes;
     private DuplicateFilter duplicateFilter;
     private @Nullable ReplayJournal journal;
-    private @Nullable Row accountRow;
     private final Set<PresenceSender> present = new LinkedHashSet<>(0);
 
     /** The latest presence of each sender that waits for an inactive client. It follows the unacknowledged stanzas. */
@@ -219,10 +211,6 @@ final class SessionReplica {
         journal.writeAdded(out.writeByte(ACCEPTED));
     }
 
-    static void writeOwed(ByteBuf out, ReplayJournal journal, int number) {
-        journal.writeOwed(out.writeByte(OWED), number);
-    }
-
     static void writeDeferredSent(ByteBuf out) {
         out.writeByte(DEFERRED_SENT);
     }
@@ -277,9 +265,8 @@ final class SessionReplica {
                     journal.acknowledge(handled);
                 }
             }
-            case RECEIVED -> FingerprintJournalCodec.applyAdded(in, journal, handled);
             case ACCEPTED -> replayJournal().applyAdded(in);
-            case OWED -> replayJournal().applyOwed(in);
+            case MARK -> ReplayJournal.skipMark(in);
             case REMOVED -> remove(BitSet.valueOf(bytes(in)));
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
@@ -501,11 +488,7 @@ final class SessionReplica {
     static SessionReplica readSnapshot(ByteBuf in) {
         int kind = in.readByte();
         SessionReplica replica = read(in);
-        replica.journal = switch (kind) {
-            case ReplicaStore.JOURNALED_SNAPSHOT -> FingerprintJournalCodec.read(in, replica.handled);
-            case ReplicaStore.REPLAY_SNAPSHOT -> ReplayJournal.read(in);
-            default -> null;
-        };
+        replica.journal = kind == ReplicaStore.REPLAY_SNAPSHOT ? ReplayJournal.read(in) : null;
         return replica;
     }
 
@@ -547,23 +530,21 @@ final class SessionReplica {
 
     /**
      * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
-     * last committed room message, and by the journal. A journal of stanzas follows an empty one of fingerprints.
+     * last committed room message, and by the journal.
      */
     void writeForTransfer(ByteBuf out) {
         write(out);
         out.writeInt(committed);
         if (journal != null) {
-            FingerprintJournalCodec.writeEmpty(out);
-            journal.write(out);
+            journal.write(out.writeZero(JOURNAL_PADDING_BYTES));
         }
     }
 
     static SessionReplica readTransfer(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         SessionReplica replica = read(in);
-        replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
-        replica.journal = in.isReadable() ? FingerprintJournalCodec.read(in, replica.handled) : null;
-        replica.journal = in.isReadable() ? ReplayJournal.read(in) : replica.journal;
+        replica.committed = in.readInt();
+        replica.journal = in.isReadable() ? ReplayJournal.read(in.skipBytes(JOURNAL_PADDING_BYTES)) : null;
         return replica;
     }
 
@@ -638,27 +619,6 @@ final class SessionReplica {
         for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
             router.rerouteUnacknowledged(
                     sent.stanza(), sent.copy(), sent.isFromLog() ? now : sent.at(), sent.position(), session);
-        }
-    }
-
-    boolean hasOwed() {
-        return journal != null && journal.hasOwed();
-    }
-
-    /** Records the present row of the session's account, by which {@link #routeOwed} recognizes a later deletion. */
-    void recordAccount(Tables tables) {
-        accountRow = tables.get(Sessions.ACCOUNTS, address.split("/", 2)[0]);
-    }
-
-    /** Routes the owed stanzas of a session that has ended. */
-    void routeOwed(FailoverRouting router, String session, Tables tables, JidPriorityClassifier priorities) {
-        if (hasOwed() && Jid.parse(address) instanceof FullJid jid) {
-            SessionAttributes attributes = new SessionAttributes();
-            attributes.putEntries(state().attributes());
-            EndedSender sender =
-                    EndedSender.ofReplica(tables, priorities.principal(jid), jid, session, attributes, accountRow);
-            replayJournal()
-                    .forEachOwedAfter(handled, (routed, number) -> router.routeOwed(routed, sender, session, number));
         }
     }
 

@@ -52,7 +52,6 @@ import org.trestle.xmpp.sm.StreamManagementReplication;
 public final class SessionReplicator implements NodeReplicationStatus, AutoCloseable {
     private static final String FETCH_SUBJECT = "session-copy";
     private static final String HOSTS_SUBJECT = "session-has";
-    private static final String QUEUES_SUBJECT = "session-queued";
     private static final int MAX_FETCH_ATTEMPTS = 4;
 
     /**
@@ -128,7 +127,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
                 new StandbyBalancer(cluster, timers)::close);
 
         cluster.rpc().register(FETCH_SUBJECT, move -> store.transfers().fetch(text(move)));
-        cluster.rpc().register(QUEUES_SUBJECT, session -> findQueuedStanza(text(session)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> answerWhetherHosted(text(session)));
     }
 
@@ -528,27 +526,14 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /**
      * Deletes the session's replica when what this node has submitted and sent so far is committed and acknowledged. If the
      * commit fails, the replica stays until this node is declared lost, or until the standby's next cleanup.
-     *
-     * @param hasOwed whether the replica must also stay until components have confirmed the session's stanzas
      */
-    void deleteReplicaWhenSafe(ClientSession session, boolean hasOwed) {
-        Runnable delete = () -> deleteReplica(session);
-        cluster.tables()
-                .barrier()
-                .thenRun(() -> barrier.await(
-                        () -> session.onLoop(hasOwed ? () -> whenForwarded(session, custody.mark(), delete) : delete)));
+    void deleteReplicaWhenSafe(ClientSession session) {
+        cluster.tables().barrier().thenRun(() -> barrier.await(() -> session.onLoop(() -> deleteReplica(session))));
     }
 
     /** See {@link StreamManagementReplication#whenPassedOn}. */
     void whenPassedOn(ClientSession session, Runnable task) {
-        barrier.await(() -> session.onLoop(() -> {
-            CompletionStage<?> buffered = custody.isEnabled() ? null : router.awaitBuffered(session.id());
-            if (buffered == null) {
-                custody.take(session, custody.mark(), task);
-            } else {
-                buffered.thenRun(() -> whenPassedOn(session, task));
-            }
-        }));
+        barrier.await(() -> session.onLoop(() -> custody.take(session, custody.mark(), task)));
     }
 
     @Override
@@ -559,11 +544,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /** See {@link Custody#hasUnreplicated}. */
     public boolean hasUnreplicatedOwedStanzas() {
         return custody.hasUnreplicated();
-    }
-
-    /** Performs the periodic work. Called about once a second. */
-    public void tick() {
-        custody.tick();
     }
 
     @Override
@@ -654,25 +634,6 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         return cluster.rpc()
                 .call(node, HOSTS_SUBJECT, session.getBytes(StandardCharsets.UTF_8))
                 .thenApply(answer -> answer.length == 1 && answer[0] == 1);
-    }
-
-    /** Asks a node whether a stanza of the session waits there for a component. Only sessions with a replayed journal need that. */
-    static CompletionStage<Boolean> queuesStanzasOf(Cluster cluster, NodeId node, String session) {
-        return cluster.rpc()
-                .call(node, QUEUES_SUBJECT, session.getBytes(StandardCharsets.UTF_8))
-                .thenApply(answer -> answer.length == 1 && answer[0] == 1);
-    }
-
-    private CompletionStage<byte[]> findQueuedStanza(String session) {
-        AtomicBoolean isFound = new AtomicBoolean();
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        forAllLoops(
-                (batcher, done) -> batcher.loop().execute(() -> {
-                    router.forEachWaitingForComponent(session, (stanza, number) -> isFound.set(true));
-                    done.run();
-                }),
-                () -> answer.complete(new byte[] {(byte) (isFound.get() ? 1 : 0)}));
-        return answer;
     }
 
     boolean isClosed() {

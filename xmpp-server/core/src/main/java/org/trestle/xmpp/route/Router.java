@@ -9,7 +9,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeBus;
@@ -438,11 +437,6 @@ public final class Router implements StanzaRouter {
         } catch (StanzaErrorException notArchived) {
             return notArchived.error();
         }
-    }
-
-    @Override
-    public boolean supportsNonstandardAddresses() {
-        return dependencies.cluster().level() >= Cluster.LEVEL_NONSTANDARD_ADDRESSES;
     }
 
     @Override

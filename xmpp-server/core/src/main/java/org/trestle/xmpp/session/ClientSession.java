@@ -165,10 +165,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     /** A percent-encoded domain is valid only if it is that of a tenant on this server. */
     private boolean isRoutable(@Nullable Jid to) {
-        return to == null
-                || to.isStandard()
-                || (context().router().supportsNonstandardAddresses()
-                        && context().router().isServiceDomain(to.domain()));
+        return to == null || to.isStandard() || context().router().isServiceDomain(to.domain());
     }
 
     private void receive(Stanza stanza) {

@@ -3,9 +3,7 @@ package org.trestle.xmpp.session;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.protocol.stanza.Presence;
@@ -32,19 +30,6 @@ public interface FailoverRouting {
 
     /** Returns whether a stanza of this sender waits in a queue that only this node has. Runs on the sender's event loop. */
     boolean hasWaitingStanzas(ClientSession sender);
-
-    /** Returns a stage that completes when a session's next buffered stanza has reached its recipient's node, or null if there is none. */
-    @Nullable
-    CompletionStage<?> awaitBuffered(String session);
-
-    /** Adopts the sessions that wait on a standby, and for which this node has the only copy of a stanza of this sender. */
-    void adoptRecipientsOf(ClientSession sender);
-
-    /** Passes on a sender's messages and IQs that no component has confirmed yet, with their numbers. Runs on its event loop. */
-    void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer);
-
-    /** Routes a stanza again that an ended session was told is handled, and that may not have reached its component. */
-    void routeOwed(Stanza routed, EndedSender sender, String session, int number);
 
     /** Returns the sessions for whose failover this node buffers stanzas. Thread-safe. */
     List<Binding> bufferedRecipients();

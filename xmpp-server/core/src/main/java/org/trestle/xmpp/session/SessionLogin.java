@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Row;
-import org.trestle.protocol.jid.FullJid;
 
 /** Tracks the login that a session was derived from, and ends the session when it is revoked. Confined to its event loop. */
 public final class SessionLogin {
@@ -35,11 +34,8 @@ public final class SessionLogin {
     }
 
     LoginCredential credential() {
-        return credentialOf(session.attributes(), session.address(), session.id());
-    }
-
-    static LoginCredential credentialOf(SessionAttributes attributes, FullJid jid, String session) {
-        return attributes.get(CREDENTIAL).orDevice(DeviceNames.of(jid.bareJid().toString(), jid.resource(), session));
+        return session.get(CREDENTIAL)
+                .orDevice(DeviceNames.of(account(), session.address().resource(), session.id()));
     }
 
     boolean isRevoked() {

@@ -395,9 +395,7 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         received = before + count;
         delivered = count;
         safe = count;
-        // A node lowers the count when it hands over fingerprints. A failover could report the higher one until the
-        // standby has the session, so the resumption waits for that.
-        reportable = replicated != null && replicated.replacesFingerprints() ? count - 1 : count;
+        reportable = count;
     }
 
     @Override

@@ -4,37 +4,26 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.FailoverRouting;
 
 /**
  * Waits until {@code <resumed/>} may count every stanza that a detached session has received. Each of them must be settled, or
  * certain to be even if the session ends and its node fails. The wait never lasts until a recipient returns, because the standby
- * takes custody of the stanzas that wait. Below the feature level of custody, two other rules ensure that:
- *
- * <ul>
- *   <li>A recipient's session that waits on its standby is adopted, and then takes its stanzas.
- *   <li>A stanza that waits for a component becomes {@linkplain ReplayJournal owed}.
- * </ul>
- *
- * <p>Confined to the session's event loop.
+ * takes custody of the stanzas that wait. Confined to the session's event loop.
  */
 final class PendingResumption {
-    /** A recipient that is resuming at the same time usually needs less than this, and then moves only once. */
+    /** How often a waiting resumption checks whether its client or its session has gone. */
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
     private final ResumableStream stream;
     private final ClientSession session;
-    private final FailoverRouting router;
     private final BooleanSupplier isWanted;
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
 
     /** @param isWanted whether the client still waits for the result */
-    PendingResumption(ResumableStream stream, FailoverRouting router, BooleanSupplier isWanted) {
+    PendingResumption(ResumableStream stream, BooleanSupplier isWanted) {
         this.stream = stream;
         this.session = stream.session();
-        this.router = router;
         this.isWanted = isWanted;
     }
 
@@ -42,25 +31,19 @@ final class PendingResumption {
     CompletionStage<Boolean> start() {
         InboundAckTracker inbound = stream.inbound();
         StreamManagementReplication replication = stream.replication();
-        ReplayJournal journal = inbound.journal();
-        if (journal == null) {
+        if (inbound.journal() == null) {
             return inbound.awaitSettled(session.context().timers());
         }
-        inbound.awaitEarlierCommits().thenRun(() -> replication.whenPassedOn(() -> promise(journal)));
+        inbound.awaitEarlierCommits().thenRun(() -> replication.whenPassedOn(this::promise));
         scheduleCheck();
         return result;
     }
 
-    private void promise(ReplayJournal journal) {
+    private void promise() {
         if (result.isDone() || isObsolete()) {
             result.complete(true);
             return;
         }
-        router.forEachWaitingForComponent(session.id(), (routed, number) -> {
-            if (journal.owe(number, routed)) {
-                stream.replication().replicateOwed(journal, number);
-            }
-        });
         int count = stream.inbound().handled();
         stream.replication().whenReplicated(() -> {
             if (!session.isSuperseded()) {
@@ -82,7 +65,6 @@ final class PendingResumption {
         if (isObsolete()) {
             result.complete(true);
         } else if (!result.isDone()) {
-            router.adoptRecipientsOf(session);
             scheduleCheck();
         }
     }

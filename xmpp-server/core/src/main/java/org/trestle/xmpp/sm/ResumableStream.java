@@ -21,7 +21,6 @@ import org.trestle.xmpp.endpoint.duplicate.SequencePosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.StreamManagementOperations;
 import org.trestle.xmpp.stream.ConferenceUrlParameters;
@@ -498,7 +497,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             return CompletableFuture.completedFuture(attach(other));
         }
         BooleanSupplier isWanted = () -> other.equals(resuming) && !other.hasEnded();
-        return new PendingResumption(this, shared.failover(), isWanted)
+        return new PendingResumption(this, isWanted)
                 .start()
                 .thenComposeAsync(
                         mayContinue -> mayContinue && isWanted.getAsBoolean()
@@ -579,18 +578,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
             session.stream().takeQueuedStanzas(); // The client may bind again on the same stream.
             left.addAll(0, awaitingBinding);
         }
-        boolean hasOwed = false;
-        ReplayJournal journal = inbound.journal();
-        if (journal != null && journal.hasOwed()) {
-            hasOwed = true;
-            // The queues of the components keep the handled stanzas, unless they have left them to the session's next
-            // node.
-            journal.forEachOwedAfter(
-                    session.isSuperseded() ? inbound.safe() : inbound.handled(),
-                    (routed, number) ->
-                            shared.failover().routeOwed(routed, EndedSender.of(session), session.id(), number));
-        }
-        if (hasOwed || left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
+        if (left.stream().anyMatch(sent -> sent.stanza() instanceof Message && !sent.copy())) {
             replication.stopAfterRerouting(() -> reroute(left));
         } else {
             replication.stop();

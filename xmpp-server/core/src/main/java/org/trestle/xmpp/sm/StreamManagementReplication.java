@@ -44,13 +44,7 @@ public interface StreamManagementReplication extends SessionReplication {
     /** Replicates the latest entry of the session's journal. The record may wait for the next frame, or for {@link #awaitJournal}. */
     void replicateAdded(ReplayJournal journal);
 
-    /** Replicates that the stanza with this number is owed. */
-    void replicateOwed(ReplayJournal journal, int number);
-
-    /**
-     * Runs a task when the handled stanzas have reached their recipients' nodes, or the standby has custody of them. Below the feature level
-     * of custody, those that wait for a component are not awaited.
-     */
+    /** Runs a task when the handled stanzas have reached their recipients' nodes, or the standby has custody of them. */
     void whenPassedOn(Runnable task);
 
     /** Schedules the replication of the handled and acknowledged counts. */

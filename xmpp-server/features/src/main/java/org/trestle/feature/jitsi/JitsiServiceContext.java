@@ -89,10 +89,6 @@ public final class JitsiServiceContext {
                 .anyMatch(each -> each.session().equals(occupant.session()));
     }
 
-    public int featureLevel() {
-        return context.services().cluster().level();
-    }
-
     public Timers timers() {
         return context.services().timers();
     }

@@ -139,7 +139,6 @@ public final class SignInRoute implements HttpRoute {
                             Reason.EXPIRED, "this browser has not started the sign-in, or has taken too long")));
         }
         String destination = pending.get(4);
-        // The cookie of a node before feature level 7 has no flags.
         List<String> flags = pending.subList(5, pending.size());
         PendingSignIn started = new PendingSignIn(
                 pending.get(0),

@@ -1,20 +1,15 @@
 package org.trestle.feature.connector;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -135,24 +130,6 @@ final class ComponentLossTest {
     }
 
     @Test
-    void withoutCustodyAStanzaThatWaitsForTheNextConnectionIsNotAcknowledged() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        alice.enable(true, 0);
-        cluster.node(0).component("cb1");
-        cluster.settle();
-        cluster.kill(cluster.node(0));
-        cluster.declareLost(cluster.node(0));
-        write(alice, 1, 1);
-        CompletableFuture<Integer> acknowledged = alice.safe();
-        pass(1);
-        assertFalse(acknowledged.isDone());
-
-        expect(cluster.node(1).component("cb1"), 1, 1);
-        pass(2);
-        assertEquals(1, TestCluster.await(acknowledged));
-    }
-
-    @Test
     void aStoppingNodeOmitsAWaitingStanzaFromItsFinalAcknowledgement() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
@@ -166,28 +143,6 @@ final class ComponentLossTest {
 
         cluster.node(2).internals().close("the node stops", true);
         assertEquals(0, alice.on(finalCount));
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {0, 2})
-    void withoutCustodyAStanzaForAConnectionThatIsClosingIsNotAcknowledged(int node) throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        alice.enable(true, 0);
-        Peer active = cluster.node(node).component("cb1");
-        write(alice, 1, 1);
-        expect(active, 1, 1);
-        pass(2);
-        cluster.log().stall(cluster.node(node).id); // The connection stays in the directory.
-        active.breakConnection();
-        write(alice, 2, 2);
-        CompletableFuture<Integer> acknowledged = alice.safe();
-        pass(2);
-        assertFalse(acknowledged.isDone());
-
-        cluster.log().release(cluster.node(node).id);
-        expect(cluster.node(1).component("cb1"), 2, 2);
-        pass(2);
-        assertEquals(2, TestCluster.await(alice.safe()));
     }
 
     @Test
@@ -205,21 +160,6 @@ final class ComponentLossTest {
         cluster.log().release(cluster.node(2).id);
         pass(1);
         standby.expectNothing();
-    }
-
-    @Test
-    void withoutCustodyABridgeThatDoesNotReadDelaysAcknowledgementsUntilAnotherConnectionHasTheStanza()
-            throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        alice.enable(true, 0);
-        Peer hung = cluster.node(0).component("cb1").blockWrites();
-        write(alice, 1, 1);
-        pass(8);
-        assertFalse(alice.safe().isDone());
-        hung.breakConnection();
-        cluster.node(1).component("cb1");
-        pass(1);
-        assertEquals(1, TestCluster.await(alice.safe()));
     }
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */

@@ -10,13 +10,11 @@ import static org.trestle.feature.jitsi.Conference.until;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.server.Peer;
@@ -60,18 +58,6 @@ final class JitsiTenantTest {
         try (Conference meet = new Conference(1)) {
             Jid remote = Jid.of("team@conference.b%c3%bcro.other.test");
             enter(meet.focus, remote, "focus").expectError(Condition.JID_MALFORMED, remote + "/focus");
-        }
-    }
-
-    @Test
-    void thePreviousReleaseNeverGetsAnEncodedAddress() throws Exception {
-        try (Conference meet = new Conference(2)) {
-            meet.cluster.nodes.forEach(node -> node.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-
-            Stanza error = enter(meet.focus, ROOM, "focus").expect();
-
-            RoomFixture.assertRefused(Condition.JID_MALFORMED, error);
-            assertNull(error.from());
         }
     }
 

@@ -151,8 +151,7 @@ public final class DnsCheck {
         Arrays.stream(HealthCheckCategory.values())
                 .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
-        // Nodes of earlier versions send only problems, without an outcome.
-        boolean isProblem = row.size() < 4 || CheckOutcome.ofJsonName(row.get(3)) == CheckOutcome.FAILED;
+        boolean isProblem = CheckOutcome.ofJsonName(row.get(3)) == CheckOutcome.FAILED;
         if (!isProblem) {
             return DiagnosticFinding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
         }

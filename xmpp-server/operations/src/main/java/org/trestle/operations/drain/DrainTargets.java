@@ -33,7 +33,7 @@ final class DrainTargets implements RedirectTargets {
     /**
      * Creates the tracker, and registers the RPC handler through which other nodes ask for this node's ports.
      *
-     * @param componentPort this node's component port, which is also assumed for older nodes that do not report theirs
+     * @param componentPort this node's component port, which is also assumed for nodes that do not answer
      * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
      * @param acceptsClients whether this node accepts clients
      */
@@ -71,9 +71,7 @@ final class DrainTargets implements RedirectTargets {
             List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
             Integer port = isEligible(peer) ? port(update) : null;
             if (port != null) {
-                int open = update == null || update.get(0).size() < 2
-                        ? 0
-                        : Integer.parseInt(update.get(0).get(1));
+                int open = update == null ? 0 : Integer.parseInt(update.get(0).get(1));
                 (Placement.isSameSite(site, peer.placement().site()) ? nearby : accepting)
                         .add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
             }

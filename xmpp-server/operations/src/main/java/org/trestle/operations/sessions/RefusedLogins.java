@@ -17,14 +17,14 @@ public record RefusedLogins(String node, RejectedRequestSummary<LoginRefusalCaus
                 Long.toString(line.count()),
                 line.first().toString(),
                 line.last().toString(),
-                Boolean.toString(line.cause().isOfComponent()));
+                Boolean.toString(line.cause().component()));
     }
 
     static RefusedLogins of(String node, List<String> row) {
         return new RefusedLogins(
                 node,
                 new RejectedRequestSummary<>(
-                        new LoginRefusalCause(row.get(0), row.size() > 7 ? Boolean.valueOf(row.get(7)) : null),
+                        new LoginRefusalCause(row.get(0), Boolean.parseBoolean(row.get(7))),
                         row.get(1),
                         row.get(2).isEmpty() ? null : row.get(2),
                         row.get(3),

@@ -204,16 +204,13 @@ final class SessionQueryTest {
     }
 
     @Test
-    void aRefusalIdentifiesComponentsUnlessItsNodeIsOlder() {
+    void aRefusalIdentifiesComponents() {
         LoginJournal journal = journal(1_000);
         journal.ofComponents().refused(new java.net.InetSocketAddress("192.0.2.7", 4000), null, "tls-failed", "no TLS");
         List<String> row = RefusedLogins.row(journal.refusals().get(0));
         assertEquals(
                 new LoginRefusalCause("tls-failed", true),
                 RefusedLogins.of("new", row).line().cause());
-        assertEquals(
-                new LoginRefusalCause("tls-failed", null),
-                RefusedLogins.of("old", row.subList(0, 7)).line().cause());
     }
 
     @Test

@@ -146,9 +146,7 @@ final class StoreScrubber {
                         cluster.rpc().call(peer, SCRUB, new byte[0]).exceptionally(lost -> new byte[0]));
             }
         }
-        if (result.differing().isEmpty()
-                && worker.health().problem() == null
-                && cluster.level() >= Cluster.LEVEL_CUSTODY) {
+        if (result.differing().isEmpty() && worker.health().problem() == null) {
             // A member that misses this looks again after its retry interval.
             rpc.peers()
                     .forEach(peer ->

@@ -162,7 +162,7 @@ public final class Patches {
             defect(Defect.NO_WAIT_FOR_BUS, "ClusterDeliveryPaths", "awaitDirectDeliveries", COMPLETED),
             defect(Defect.FRAMES_NOT_RESENT, "Router", "handleReturned", NOTHING),
             defect(Defect.RESUMPTION_AWAITS_COMPONENT, "ReplicaWriter", "whenPassedOn", NOTHING),
-            defect(Defect.NO_CUSTODY, "Custody", "isEnabled", none -> false),
+            defect(Defect.NO_CUSTODY, "Custody", "isDue", none -> false),
             defect(Defect.NO_EARLY_ADOPTION, "FailoverBuffer", "adoptIfWaiting", NOTHING),
             defect(Defect.OWED_NOT_REPLICATED, "CustodyReplicator", "put", NOTHING),
             defect(Defect.OWED_NOT_CLAIMED, "Custody", "claim", COMPLETED),

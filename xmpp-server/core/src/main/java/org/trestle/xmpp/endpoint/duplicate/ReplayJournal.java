@@ -5,10 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
@@ -18,9 +15,6 @@ import org.trestle.protocol.stanza.StanzaCodec;
  * sequence numbers, and reports them all as handled. A client therefore never resends a stanza that may have had an effect, and
  * nothing depends on which stanzas it resends. A position is the count of XEP-0198 that acknowledges a stanza. Positions and
  * sequence numbers wrap around. This class is not thread-safe.
- *
- * <p>A stanza is <em>owed</em> if the client was told that it is handled, although it still waits for a component. It must then be
- * delivered even if the session ends.
  */
 public final class ReplayJournal {
     private static final long MAX_BYTES = 1 << 20;
@@ -59,14 +53,10 @@ public final class ReplayJournal {
 
     private Deque<Entry> entries = new ArrayDeque<>(0);
 
-    /** The owed stanzas as they were routed, by the numbers of their entries. */
-    private Map<Integer, byte[]> owed = Map.of();
-
     /** The difference between the number of a new stanza and its position. */
     private int offset;
 
     private long bytes;
-    private boolean replacesFingerprints;
 
     /** @param offset the difference between the number of the next stanza and its position */
     public ReplayJournal(int offset) {
@@ -96,13 +86,9 @@ public final class ReplayJournal {
     /** Forgets the stanzas up to a position, because they are settled. */
     public void acknowledge(int position) {
         while (!entries.isEmpty() && entries.element().position - position <= 0) {
-            Entry settled = entries.remove();
-            byte[] routed = owed.isEmpty() ? null : owed.remove(settled.number);
-            bytes -= ENTRY_OVERHEAD_BYTES + settled.encoded.length + (routed == null ? 0 : routed.length);
+            bytes -= ENTRY_OVERHEAD_BYTES + entries.remove().encoded.length;
             if (entries.isEmpty()) {
                 entries = new ArrayDeque<>(0); // A deque never frees the array of a burst.
-                owed = Map.of();
-                bytes = 0;
             }
         }
     }
@@ -129,49 +115,6 @@ public final class ReplayJournal {
         offset += SKIPPED_NUMBERS;
     }
 
-    /**
-     * Makes the stanzas behind a position avoid a number that a {@linkplain FingerprintJournalCodec journal of fingerprints} has
-     * used. The gap keeps {@link #reconcileWithLog} from taking an earlier message for the next one.
-     */
-    void avoid(int number, int settled) {
-        int least = number + SKIPPED_NUMBERS - settled;
-        offset = least - offset > 0 ? least : offset;
-        replacesFingerprints = true;
-    }
-
-    /** Returns whether this node has got the journal as one of fingerprints. */
-    public boolean replacesFingerprints() {
-        return replacesFingerprints;
-    }
-
-    /** Marks a stanza as owed. Returns false if it is already. */
-    public boolean owe(int number, Stanza routed) {
-        return !owed.containsKey(number) && putOwed(number, encode(routed));
-    }
-
-    private boolean putOwed(int number, byte[] routed) {
-        owed = owed.isEmpty() ? new HashMap<>() : owed;
-        boolean isNew = !entries.isEmpty() && owed.putIfAbsent(number, routed) == null;
-        bytes += isNew ? routed.length : 0;
-        return isNew;
-    }
-
-    public boolean hasOwed() {
-        return !owed.isEmpty();
-    }
-
-    /** Passes on the owed stanzas behind a position, in their order and with their numbers. */
-    public void forEachOwedAfter(int position, ObjIntConsumer<Stanza> consumer) {
-        if (hasOwed()) {
-            for (Entry entry : entries()) {
-                byte[] routed = owed.get(entry.number);
-                if (routed != null && entry.position - position > 0) {
-                    consumer.accept(decode(routed), entry.number);
-                }
-            }
-        }
-    }
-
     /** Returns whether the stream must stop reading until stanzas have been acknowledged. */
     public boolean isFull(boolean isService) {
         return bytes >= (isService ? MAX_SERVICE_BYTES : MAX_BYTES);
@@ -190,20 +133,15 @@ public final class ReplayJournal {
         append(new Entry(in.readInt(), in.readInt(), readBytes(in)));
     }
 
-    /** Encodes the effect of {@link #owe}, which {@link #applyOwed} repeats on a replica. */
-    public void writeOwed(ByteBuf out, int number) {
-        writeBytes(out.writeInt(number), owed.getOrDefault(number, NO_STANZA));
-    }
-
-    public void applyOwed(ByteBuf in) {
-        putOwed(in.readInt(), readBytes(in));
+    /** Skips a mark, with which release 1.5.0 can repeat a stanza that waits for a component. Custody keeps such stanzas. */
+    public static void skipMark(ByteBuf in) {
+        readBytes(in.skipBytes(Integer.BYTES));
     }
 
     public void write(ByteBuf out) {
         StanzaCodec.number(out.writeInt(offset), entries.size());
         entries.forEach(each -> each.write(out));
-        StanzaCodec.number(out, owed.size());
-        owed.keySet().forEach(number -> writeOwed(out, number));
+        StanzaCodec.number(out, 0); // This is the number of marks.
     }
 
     public static ReplayJournal read(ByteBuf in) {
@@ -212,7 +150,7 @@ public final class ReplayJournal {
             journal.applyAdded(in);
         }
         for (long count = StanzaCodec.number(in); count > 0; count--) {
-            journal.applyOwed(in);
+            skipMark(in);
         }
         return journal;
     }

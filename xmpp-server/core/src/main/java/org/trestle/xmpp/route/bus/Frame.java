@@ -55,7 +55,7 @@ public sealed interface Frame {
      */
     record Receipts(Map<Long, Integer> numbersByQueue) implements Frame {}
 
-    /** Reports that a {@link Tracked} stanza was returned to its sender. Requires feature level 11. */
+    /** Reports that a {@link Tracked} stanza was returned to its sender. */
     record Refusal(long queueId, int number) implements Frame {}
 
     /**

@@ -107,7 +107,7 @@ final class ComponentQueue {
             return (envelope.sequenceNumber() != 0 || envelope.stanza() instanceof Presence)
                     && envelope.source() instanceof Endpoint sender
                     && sender.willResend()
-                    && !mayBeOwed();
+                    && !isOfEndedSession();
         }
 
         /** A sender that has left may have claimed a copy from the standby, without this node's knowledge. */
@@ -116,7 +116,7 @@ final class ComponentQueue {
         }
 
         /** An ended session has no next node, and its standby does nothing if this node regains its quorum in time. */
-        private boolean mayBeOwed() {
+        private boolean isOfEndedSession() {
             return !(envelope.stanza() instanceof Presence)
                     && envelope.source() instanceof ClientSession session
                     && session.lifecycle().hasEndedHere();

@@ -235,10 +235,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
             @Override
             public void reportRefusal() {
-                if (cluster.level() >= Cluster.LEVEL_CUSTODY) {
-                    link.sendControl(
-                            sender, FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Refusal(queueId, number)));
-                }
+                link.sendControl(
+                        sender, FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Refusal(queueId, number)));
             }
         };
     }

@@ -356,7 +356,7 @@ public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     }
 
     /** Moves a session that waits on its standby to this node. Thread-safe. */
-    void adoptIfWaiting(BufferedRecipient session) {
+    private void adoptIfWaiting(BufferedRecipient session) {
         Binding now = bindingOf(session);
         if (now != null && now.waiting()) {
             adopter.accept(now);

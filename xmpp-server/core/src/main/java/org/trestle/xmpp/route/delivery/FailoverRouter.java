@@ -3,10 +3,8 @@ package org.trestle.xmpp.route.delivery;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
@@ -26,7 +24,6 @@ import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.EndedSender;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
 
@@ -91,21 +88,6 @@ public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
     }
 
     @Override
-    public @Nullable CompletionStage<?> awaitBuffered(String session) {
-        return waiting.awaitBuffered(session);
-    }
-
-    @Override
-    public void adoptRecipientsOf(ClientSession sender) {
-        waiting.bufferedRecipientsOf(sender.id()).forEach(failoverBuffer::adoptIfWaiting);
-    }
-
-    @Override
-    public void forEachWaitingForComponent(String sequenceId, ObjIntConsumer<Stanza> consumer) {
-        waiting.forEachForComponent(sequenceId, consumer);
-    }
-
-    @Override
     public void route(Envelope owed, @Nullable BufferedRecipient session) {
         if (session == null) {
             requests.onQueuedAgain(owed);
@@ -118,13 +100,6 @@ public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
     @Override
     public void refuse(Envelope owed) {
         bounces.bounce(owed, StanzaBouncer.COMPONENT_LOST);
-    }
-
-    @Override
-    public void routeOwed(Stanza routed, EndedSender sender, String session, int number) {
-        if (!sender.isRevoked()) {
-            rerouter.reroute(new Envelope(routed, sender, 1, session, number, true, null), "");
-        }
     }
 
     @Override

@@ -79,7 +79,7 @@ final class LinkReplica {
             dropArriving();
             arriving = new Copy(from, new OutboundQueue(services.budget));
             arriving.queue().readState(in);
-            missingStanzas = in.isReadable() ? in.readInt() : 0; // Earlier releases do not send the number.
+            missingStanzas = in.readInt();
             replaceIfComplete();
         }
         OutboundQueue queue = queueOf(from);

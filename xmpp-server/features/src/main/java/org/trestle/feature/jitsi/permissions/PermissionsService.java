@@ -6,7 +6,6 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.feature.jitsi.JitsiProtocolConstants;
 import org.trestle.feature.jitsi.JitsiService;
@@ -108,7 +107,7 @@ public final class PermissionsService implements JitsiService, RoomRules {
         String key = room + "/" + promoted;
         boolean needsRow = !own.containsAll(OF_MODERATORS)
                 || !ofModerator(room, Jid.of(promoted)).equals(OF_MODERATORS);
-        if (needsRow && meetings().featureLevel() >= Cluster.LEVEL_INHERITED_PERMISSIONS) {
+        if (needsRow) {
             String names = OF_MODERATORS.stream().filter(own::contains).collect(Collectors.joining("\n"));
             change.put(INHERITED_TABLE, key, names.getBytes(StandardCharsets.UTF_8));
         }

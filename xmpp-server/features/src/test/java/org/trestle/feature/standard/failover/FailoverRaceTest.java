@@ -14,11 +14,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.mam.ArchiveFixture;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Presence;
@@ -65,25 +63,6 @@ final class FailoverRaceTest extends ArchiveFixture {
         resumed.expectMessage("1");
         resumed.expectMessage("2");
         resumed.expectNothing();
-    }
-
-    @Test
-    void withoutCustodyASenderThatMovesWaitsForWhatItsPreviousNodeBuffers() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        String sender = enabled(alice);
-        String recipient = enabled(bob);
-        loseNode(1);
-        sendDirectly(alice, "1");
-        cluster.settle();
-
-        Peer moved = new Peer(cluster.loop(), (BareJid) alice.jid.bare());
-        CompletableFuture<ResumeResult> attempt = new CompletableFuture<>();
-        var isDoneSoon = alice.loop.schedule(attempt::isDone, 1, TimeUnit.SECONDS);
-        alice.resuming(cluster.node(2), moved, sender, 0).thenAccept(attempt::complete);
-        // The move takes 150 ms unless it waits. The timer of that wait is on the same event loop, and is due later.
-        assertFalse(isDoneSoon.get());
-        resumed(bob, 2, recipient, 0, 0).expectMessage("1");
-        assertInstanceOf(ResumeResult.Resumed.class, await(attempt));
     }
 
     @Test

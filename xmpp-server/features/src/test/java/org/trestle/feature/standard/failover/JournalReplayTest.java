@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.feature.mam.ArchiveFixture;
@@ -243,25 +242,6 @@ final class JournalReplayTest extends ArchiveFixture {
 
         assertEquals("123", recipient.expectBody() + recipient.expectBody() + recipient.expectBody());
         assertNull(recipient.next());
-    }
-
-    @Test
-    void withoutCustodyAMessageIsNotAcknowledgedWhileItsCopyWaitsForADeviceOnAStandby() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_ORDERED_HANDOVER);
-        resumable();
-        Peer tablet = device(bob, 2, "tablet", 0, true);
-        String tablets = enabled(tablet);
-        tablet.drained();
-        loseNode(2);
-        chat(alice, bob.jid.toString(), "<body>copied</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
-        bob.expectMessage("copied");
-        CompletableFuture<?> acknowledged = alice.safe().toCompletableFuture();
-        pass(1_000);
-        assertFalse(acknowledged.isDone());
-
-        resumed(tablet, 1, tablets, 0, 0);
-
-        await(acknowledged);
     }
 
     @Test

@@ -56,8 +56,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
         Instant since = now.minus(RetryTracker.MAX_SILENCE);
         List<RejectedRequestSummary<LoginRefusalCause>> recent = retries.retrying(
                 refusals.get().stream()
-                        .filter(line ->
-                                line.cause().isOfComponent() && line.last().isAfter(since))
+                        .filter(line -> line.cause().component() && line.last().isAfter(since))
                         .toList(),
                 line -> UnconfiguredComponentAlarms.isUnknownBridge(line)
                         && resolvedRefusals.hasAnyConnectedSince(line.last()),

@@ -59,12 +59,8 @@ public final class FlushTimeCheck {
                 times.trimmedMean().toString());
     }
 
-    /** Releases before 1.3 send no mean, so their median stands for it. */
     private static FlushTimes parse(List<String> row) {
-        return new FlushTimes(
-                Duration.parse(row.get(0)),
-                Duration.parse(row.get(1)),
-                Duration.parse(row.get(row.size() > 2 ? 2 : 0)));
+        return new FlushTimes(Duration.parse(row.get(0)), Duration.parse(row.get(1)), Duration.parse(row.get(2)));
     }
 
     private static DiagnosticFinding finding(String node, FlushTimes times) {

@@ -70,12 +70,9 @@ public final class ActivityMonitor implements AutoCloseable {
         query.register(RATES, seconds -> CompletableFuture.completedFuture(localRates(seconds)));
     }
 
-    /**
-     * Builds the reply to another node's request for this node's activity during the last {@code seconds}. Nodes of
-     * earlier releases send an empty value and expect the last hour.
-     */
+    /** Builds the reply to another node's request for this node's activity during the last {@code seconds}. */
     private List<List<String>> localRates(String seconds) {
-        Duration length = seconds.isEmpty() ? Duration.ofHours(1) : Duration.ofSeconds(Long.parseLong(seconds));
+        Duration length = Duration.ofSeconds(Long.parseLong(seconds));
         return ActivityRange.of(samples.all().stream(), length, ActivityHistory.slot(timers.now())).samples().stream()
                 .map(ActivitySample::row)
                 .toList();

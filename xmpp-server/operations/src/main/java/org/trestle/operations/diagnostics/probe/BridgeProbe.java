@@ -206,7 +206,7 @@ public final class BridgeProbe {
         Instant since = parts.journal().now().minus(RECENT);
         String shown = TerminalEscaper.quoted(jid, RejectedRequestTracker.MAX_NAME_LENGTH);
         return parts.journal().refusals().stream()
-                .filter(line -> line.cause().isOfComponent()
+                .filter(line -> line.cause().component()
                         && shown.equals(line.username())
                         && line.last().isAfter(since)
                         && parts.settled().isUnresolved(line.last(), name, jid))

@@ -24,7 +24,7 @@ final class FlushTimeCheckTest {
 
     @Test
     void oneSlowFlushIsShownWithoutAWarning() {
-        DiagnosticFinding finding = finding("PT0.0004S", "PT0.3S");
+        DiagnosticFinding finding = finding("PT0.0004S", "PT0.3S", "PT0.0004S");
         assertFalse(finding.isProblem());
         assertEquals("node2 flushes its log in 0.4 ms (recently at most 300.0 ms)", finding.description());
     }
@@ -52,7 +52,7 @@ final class FlushTimeCheckTest {
 
     @Test
     void aSlowDiskIsAWarningAndNoOutage() {
-        String text = finding("PT0.06S", "PT0.07S").text();
+        String text = finding("PT0.06S", "PT0.07S", "PT0.06S").text();
         assertTrue(text.startsWith("WARNING: a disk is slow: node2 flushes its log in 60.0 ms"), text);
     }
 }
