@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomClients.ROOM;
 
 import io.netty.channel.EventLoop;
+import io.netty.util.internal.PlatformDependent;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -37,15 +37,19 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     /** The number of event loops that serve the occupants of {@link #meeting}. */
     private static final int MEETING_LOOPS = 3;
 
+    /** Without {@code sun.misc.Unsafe}, which is its default from Java 25 on, Netty allocates a view for each copy of a direct buffer. */
+    private static final int VIEW_BYTES_PER_FRAME = PlatformDependent.hasUnsafe() ? 0 : 200;
+
     /**
-     * The limits for one stanza. They hold for the least favorable schedule, in which every acknowledgement needs a task
-     * of its own. A favorable one saves up to five hand-offs of about 60 bytes each.
+     * The limits for one stanza. The allocated bytes are about 7% above those of the interpreter, which compiled code never
+     * exceeds. That covers the least favorable schedule, in which every acknowledgement needs a task of its own. The tests run
+     * without the optimizing compiler, whose escape analysis could hide a regression.
      */
     private record Cost(int commands, int frames, int allocatedBytes, int logBytes) {}
 
     @Test
     void aChatMessageIsForwardedOnceAndReplicatedOnce() throws Exception {
-        assertCost(new Cost(0, SENDER_FRAMES + 2, 10_000, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(0, SENDER_FRAMES + 2, 10_200, 0), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
@@ -54,14 +58,14 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             TestCluster.await(
                     cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
         }
-        assertCost(new Cost(1, SENDER_FRAMES + 1, 38_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
+        assertCost(new Cost(1, SENDER_FRAMES + 1, 40_000, 240), List.of(bob), () -> alice.chat(bob.jid, "hello"));
     }
 
     @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 66_000, 400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 67_000, 400),
                 occupants,
                 () -> alice.message(Message.Type.GROUPCHAT, ROOM, "hi"));
     }
@@ -73,7 +77,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 .child("sources", "x".repeat(2000))
                 .build();
         assertCost(
-                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 115_000, 2_400),
+                new Cost(1, SENDER_FRAMES + MEETING_LOOPS, 118_000, 2_400),
                 occupants,
                 () -> alice.send(Presence.of(Presence.Type.AVAILABLE, null, RoomClients.in("alice"), status)));
     }
@@ -111,7 +115,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
                 enabled(recipient);
             }
         }
-        long[] allocatedByStanza = new long[STANZAS];
+        long allocated = Long.MAX_VALUE;
         long logBytes = 0;
         for (int i = 0; i < STANZAS; i++) {
             cluster.settle();
@@ -128,18 +132,13 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             assertEquals(limit.commands(), cluster.log().size() - commandsBefore, "log commands");
             long sent = cluster.frames() - framesBefore;
             assertTrue(sent > 0 && sent <= limit.frames(), sent + " frames instead of at most " + limit.frames());
-            allocatedByStanza[i] = cluster.allocatedBytes() - allocatedBefore;
+            // Class loading, linkage and background work only add to a sample, so the smallest one is the stanza's own cost.
+            allocated = Math.min(allocated, cluster.allocatedBytes() - allocatedBefore);
             logBytes = Math.max(logBytes, cluster.log().bytes() - logBytesBefore);
         }
-        long allocated = firstQuartile(allocatedByStanza);
         String measured = allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
-        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes(), measured);
+        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes() + limit.frames() * VIEW_BYTES_PER_FRAME, measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
-    }
-
-    /** Ignores the first stanzas, which load classes, and those that coincide with background work. */
-    private static long firstQuartile(long[] costs) {
-        return Arrays.stream(costs).sorted().toArray()[costs.length / 4];
     }
 }

@@ -41,13 +41,17 @@ final class DataDirectoryCheckTest {
 
     @Test
     void theRecoveryDirectoryOfAVolumeIsNoProblem() throws IOException {
-        Path closed = Files.createDirectory(data.resolve("lost+found"));
-        Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("r-x------"));
+        createReadOnlyDirectory("lost+found");
         assertEquals(List.of(), DataDirectoryCheck.findings(data));
-        Files.move(closed, data.resolve("store"));
+        createReadOnlyDirectory("store");
         assertEquals(1, DataDirectoryCheck.findings(data).size());
 
         Path link = Files.createSymbolicLink(data.resolve("link"), data);
         assertEquals(DataDirectoryCheck.findings(data.toRealPath()), DataDirectoryCheck.findings(link));
+    }
+
+    private void createReadOnlyDirectory(String name) throws IOException {
+        Files.setPosixFilePermissions(
+                Files.createDirectory(data.resolve(name)), PosixFilePermissions.fromString("r-x------"));
     }
 }
