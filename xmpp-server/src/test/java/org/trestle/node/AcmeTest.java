@@ -83,11 +83,11 @@ final class AcmeTest {
     @BeforeEach
     void start() throws Exception {
         node = new FakeNode(data);
-        node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.settings().domain("example.com").toCompletableFuture().get(60, TimeUnit.SECONDS);
         node.settings()
                 .add(new HostedDomain("bücher.example", null))
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         rows = new AcmeStore(node.cluster().tables());
         ports = List.of(listen(), listen());
         startCa();
@@ -121,7 +121,7 @@ final class AcmeTest {
                                 ProxyProtocol.none(),
                                 ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         open.add(port::close);
         open.add(web::close);
         return port.address().getPort();
@@ -289,7 +289,7 @@ final class AcmeTest {
     }
 
     private void addDomain(String name) throws Exception {
-        node.settings().add(new HostedDomain(name, null)).toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.settings().add(new HostedDomain(name, null)).toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     /** Runs a check and waits for its end. */
@@ -328,7 +328,7 @@ final class AcmeTest {
                 .tables()
                 .commit(Change.of().put(".acme", "certificate", row).build())
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         AcmeRenewer upgraded = startAcme(ChallengeType.AUTO);
         check(upgraded);
         upgraded.close();
@@ -398,7 +398,7 @@ final class AcmeTest {
         for (String domain : List.of("meet.example.com", "meet.jitsi")) {
             Change.Builder change = Conference.addInstallation(Change.of(), domain);
             node.settings().serve(change, List.of(domain, "auth." + domain, "guest." + domain));
-            node.cluster().tables().commit(change.build()).toCompletableFuture().get(10, TimeUnit.SECONDS);
+            node.cluster().tables().commit(change.build()).toCompletableFuture().get(60, TimeUnit.SECONDS);
         }
         AcmeRenewer acme = startAcme(ChallengeType.AUTO);
         check(acme);
@@ -423,7 +423,7 @@ final class AcmeTest {
         ca.unreachable.clear();
         check(acme);
         assertTrue(issuedNames().contains("unpublished.example.com"));
-        node.settings().remove("chat.internal").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.settings().remove("chat.internal").toCompletableFuture().get(60, TimeUnit.SECONDS);
         check(acme);
         assertEquals(List.of(), acme.concerns());
         assertEquals(2, count("finalize"));

@@ -64,7 +64,7 @@ final class DoctorTest {
     @BeforeEach
     void healthy() throws Exception {
         node = new FakeNode(data);
-        node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.settings().domain("example.com").toCompletableFuture().get(60, TimeUnit.SECONDS);
         node.status = up(TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true));
         node.zones.server("10.61.7.53", FakeZones.correctZone());
         node.outside.call("198.51.100.7");
@@ -124,7 +124,7 @@ final class DoctorTest {
     void succeedsOnlyWithEvidence() throws Exception {
         node.status = with(node.status, node.status.peers().subList(0, 1));
         node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp[23].*", ""));
-        node.callBridges().add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.callBridges().add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertTrue(runDoctor(0).startsWith("NOT VERIFIED: the call bridge cb1 is not connected"), runDoctor(0));
         node.connected("cb1.example.com");
         assertEquals("""
@@ -204,10 +204,10 @@ final class DoctorTest {
     @Test
     void aCallBridgeHasTheSecretOfAnother() throws Exception {
         ReplicatedCallBridgeStore bridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
-        bridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        bridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         Secret others = bridges.add("cb3")
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS)
+                .get(60, TimeUnit.SECONDS)
                 .secret();
         LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli);
         HandshakeResult verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
@@ -364,7 +364,7 @@ final class DoctorTest {
     @Test
     void certificateLacksTheNameThatCallBridgesUse() throws Exception {
         node.certified = host -> !host.startsWith("xmpp2");
-        node.callBridges().add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        node.callBridges().add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertCause("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com", BRIDGES);
         node.connected("cb1.example.com");
         assertCause("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com");

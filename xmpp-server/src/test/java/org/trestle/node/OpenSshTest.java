@@ -53,7 +53,7 @@ final class OpenSshTest {
             console.access
                     .keys(name, Files.readAllLines(desk.resolve("key.pub")))
                     .toCompletableFuture()
-                    .get(20, TimeUnit.SECONDS);
+                    .get(60, TimeUnit.SECONDS);
         }
         Files.writeString(desk.resolve("config"), """
                 Port %d

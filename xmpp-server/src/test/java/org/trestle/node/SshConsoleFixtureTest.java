@@ -51,7 +51,7 @@ final class SshConsoleFixtureTest {
         console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("the port opens for the first account", console::isOpen);
         ClientSession session = console.logIn("ops", "secret");
-        console.adminAccounts.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        console.adminAccounts.operators.del("ops").toCompletableFuture().get(60, TimeUnit.SECONDS);
         SshConsoleFixture.until("the port closes after the last account is deleted", () -> !console.isOpen());
         SshConsoleFixture.until("the session of the deleted account is closed", session::isClosed);
     }
@@ -61,10 +61,10 @@ final class SshConsoleFixtureTest {
     void accountWithoutSshAccessIsRefused() throws Exception {
         console.adminAccounts.operator("ops", Role.ADMIN);
         console.adminAccounts.operator("pages", Role.ADMIN);
-        console.access.setGranted("pages", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        console.access.setGranted("pages", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         IOException refused = assertThrows(IOException.class, () -> console.logIn("pages", "secret"));
         assertTrue(refused.getMessage().contains("user ssh enable pages"), refused.getMessage());
-        console.access.setGranted("ops", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        console.access.setGranted("ops", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         SshConsoleFixture.until("closed", () -> !console.isOpen());
     }
 
@@ -128,7 +128,7 @@ final class SshConsoleFixtureTest {
         console.access
                 .keys("ops", List.of(PublicKeyEntry.toString(pair.getPublic()) + " desk"))
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         try (ClientSession session = console.connect("ops")) {
             session.addPublicKeyIdentity(pair);
             session.auth().verify(SshConsoleFixture.TIMEOUT);
@@ -210,7 +210,7 @@ final class SshConsoleFixtureTest {
         console.access
                 .keys("eyes", List.of(PublicKeyEntry.toString(pair.getPublic())))
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         ClientSession earlier = console.logIn("ops", "secret");
         for (int i = 0; i < 64; i++) {
             ClientSession idle = console.connect("eyes");

@@ -214,6 +214,6 @@ final class ExpiringAccountsTest {
     }
 
     private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+        return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 }

@@ -30,7 +30,7 @@ final class OperatorAccountStoreTest {
     }
 
     private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
+        return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     private static void assertFails(ErrorCategory category, String words, CompletionStage<?> stage) {

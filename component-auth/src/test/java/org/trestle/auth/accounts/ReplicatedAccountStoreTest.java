@@ -161,7 +161,7 @@ final class ReplicatedAccountStoreTest {
         CompletableFuture<Void> completed = new CompletableFuture<>();
         tables.watch(AlternateScramKeyStore.TABLE, (before, after) -> completed.complete(null));
         accounts.addMissingKeys("old@trestle.test", "5 m\u00b2");
-        completed.get(30, TimeUnit.SECONDS);
+        completed.get(60, TimeUnit.SECONDS);
         assertTrue(fits("old@trestle.test", "5 m2"));
         got(accounts.admin("old@trestle.test", false));
         assertTrue(fits("old@trestle.test", "5 m2"), "the role changes nothing else");

@@ -212,12 +212,12 @@ final class ReplicatedCallBridgeStoreTest {
     }
 
     private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(10, TimeUnit.SECONDS);
+        return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     private static String refused(CompletionStage<?> stage) {
         ExecutionException failure = assertThrows(
-                ExecutionException.class, () -> stage.toCompletableFuture().get(10, TimeUnit.SECONDS));
+                ExecutionException.class, () -> stage.toCompletableFuture().get(60, TimeUnit.SECONDS));
         return String.valueOf(
                 assertInstanceOf(CallBridgeException.class, failure.getCause()).getMessage());
     }

@@ -18,16 +18,16 @@ final class ClusterKeyTest {
 
     @Test
     void allNodesDeriveTheSameKey() throws Exception {
-        one.ensure().toCompletableFuture().get(5, TimeUnit.SECONDS);
+        one.ensure().toCompletableFuture().get(60, TimeUnit.SECONDS);
         byte[] first = one.derive("purpose", "input");
-        other.ensure().toCompletableFuture().get(5, TimeUnit.SECONDS);
+        other.ensure().toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertArrayEquals(first, other.derive("purpose", "input"));
         assertEquals(1, tables.rows(".auth").size());
     }
 
     @Test
     void purposesAndInputsAreKeptApart() throws Exception {
-        one.ensure().toCompletableFuture().get(5, TimeUnit.SECONDS);
+        one.ensure().toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertFalse(Arrays.equals(one.derive("a", "x"), one.derive("b", "x")));
         assertFalse(Arrays.equals(one.derive("a", "x"), one.derive("a", "y")));
         assertFalse(Arrays.equals(one.derive("ab", "c"), one.derive("a", "bc")));

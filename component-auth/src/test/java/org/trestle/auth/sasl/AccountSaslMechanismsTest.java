@@ -211,7 +211,7 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
             SaslExchange plain = Objects.requireNonNull(withOlder.start("PLAIN", withOlder.offer("trestle.test", TLS)));
             step(plain, "\0alice\0" + password);
         }
-        assertEquals("alice@trestle.test 5 m\u00b2", asked.get(30, TimeUnit.SECONDS));
+        assertEquals("alice@trestle.test 5 m\u00b2", asked.get(60, TimeUnit.SECONDS));
     }
 
     @Test

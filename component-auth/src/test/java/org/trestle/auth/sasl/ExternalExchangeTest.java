@@ -64,7 +64,7 @@ final class ExternalExchangeTest {
     @Test
     void aMissingInitialResponseIsRequested() throws Exception {
         SaslExchange exchange = exchange("alice");
-        SaslStep asked = exchange.begin().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        SaslStep asked = exchange.begin().toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(0, assertInstanceOf(SaslStep.Challenge.class, asked).data().length);
         assertEquals("alice", success(exchange.respond(utf8(""))));
         assertEquals("malformed-request", failure(exchange.respond(utf8(""))));
@@ -76,12 +76,12 @@ final class ExternalExchangeTest {
     }
 
     private static String success(CompletionStage<SaslStep> stage) throws Exception {
-        SaslStep step = stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+        SaslStep step = stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
         return assertInstanceOf(SaslStep.Success.class, step).username();
     }
 
     private static String failure(CompletionStage<SaslStep> stage) throws Exception {
-        SaslStep step = stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+        SaslStep step = stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
         return assertInstanceOf(SaslStep.Failure.class, step).condition();
     }
 

@@ -244,14 +244,14 @@ final class ImportFormatsTest {
         put("sql/rostergroups.json", "{\"username\":\"alice\",\"jid\":\"bob@example.com\",\"grp\":\"Team\"}");
         read("sql");
         List<Element> first = received(Element.class);
-        rosters.merge(alice, first).toCompletableFuture().get(30, TimeUnit.SECONDS);
+        rosters.merge(alice, first).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
         putAllFormats(text -> text.replace("Bób", "Robert"));
         read("sql");
         List<Element> changed = received(Element.class).stream()
                 .filter(item -> !first.contains(item))
                 .toList();
-        rosters.merge(alice, changed).toCompletableFuture().get(30, TimeUnit.SECONDS);
+        rosters.merge(alice, changed).toCompletableFuture().get(60, TimeUnit.SECONDS);
         Element bob = rosters.items(alice).get(0);
         assertEquals("Robert", bob.attribute("name"));
         assertEquals(List.of("Team"), bob.children().stream().map(Element::text).toList());

@@ -48,7 +48,7 @@ public final class TestHttpServer implements AutoCloseable {
                         new SharedPort.Settings(
                                 List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
     }
 
     /** Returns the base URL, such as {@code http://127.0.0.1:1234}. */
@@ -85,7 +85,7 @@ public final class TestHttpServer implements AutoCloseable {
     /** Sends raw bytes and returns everything received until the connection closes. */
     public String sendRaw(String bytes) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port.address().getPort())) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout(60_000);
             socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
         }

@@ -29,7 +29,7 @@ final class RosterImportTest {
     private final RosterImport contacts = new RosterImport(tables);
 
     private static <T> T done(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+        return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     @Test

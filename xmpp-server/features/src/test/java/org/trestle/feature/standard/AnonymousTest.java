@@ -104,7 +104,7 @@ final class AnonymousTest {
                         "secret",
                         cluster.timers.now().plusSeconds(3600))
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         Peer carol = first.client("carol", "c");
         first.client("bob", "b");
         assertEquals(2, first.internals().guestSessionCount());

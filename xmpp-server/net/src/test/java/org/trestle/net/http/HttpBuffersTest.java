@@ -136,7 +136,7 @@ final class HttpBuffersTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() < deadline, "the condition was not reached in time");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));

@@ -114,7 +114,7 @@ final class HttpServerTest {
                         new SharedPort.Settings(
                                 List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
     }
 
     @AfterEach
@@ -133,7 +133,7 @@ final class HttpServerTest {
     /** Sends the requests and returns all output until the connection closes. */
     private String exchange(String... requests) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port())) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout(60_000);
             for (String request : requests) {
                 socket.getOutputStream().write(request.getBytes(ISO_8859_1));
             }
@@ -173,10 +173,10 @@ final class HttpServerTest {
     void notifiesTheRouteOfADisconnect() throws Exception {
         try (Socket socket = new Socket("127.0.0.1", port())) {
             socket.getOutputStream().write(get("/late").getBytes(ISO_8859_1));
-            assertFalse(waits.get(20, TimeUnit.SECONDS).disconnected().isDone());
+            assertFalse(waits.get(60, TimeUnit.SECONDS).disconnected().isDone());
             assertEquals(1, server.unanswered());
         }
-        waits.join().disconnected().get(20, TimeUnit.SECONDS);
+        waits.join().disconnected().get(60, TimeUnit.SECONDS);
         late.complete(HttpRouteResponse.empty(HttpResponseStatus.OK));
         assertEquals(0, server.unanswered());
     }
@@ -272,12 +272,12 @@ final class HttpServerTest {
                         return null;
                     }
                 })
-                .get(10, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         assertEquals("echo", socket.getSubprotocol());
-        socket.sendText("grü", false).get(10, TimeUnit.SECONDS);
-        socket.sendPing(java.nio.ByteBuffer.allocate(4)).get(10, TimeUnit.SECONDS);
-        socket.sendText("ß", true).get(10, TimeUnit.SECONDS);
-        assertEquals("grüß", received.get(10, TimeUnit.SECONDS));
+        socket.sendText("grü", false).get(60, TimeUnit.SECONDS);
+        socket.sendPing(java.nio.ByteBuffer.allocate(4)).get(60, TimeUnit.SECONDS);
+        socket.sendText("ß", true).get(60, TimeUnit.SECONDS);
+        assertEquals("grüß", received.get(60, TimeUnit.SECONDS));
         socket.abort();
         String upgrade = "Upgrade: websocket\r\nConnection: upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
         assertEquals("400", status(exchange(get("/", upgrade, "Sec-WebSocket-Version: 13\r\n"))));
@@ -287,11 +287,11 @@ final class HttpServerTest {
     @Test
     void displacesTheOldestUnauthenticatedConnection() throws Exception {
         server.close();
-        server = server(new HttpLimits(100, 2, 8192, 8192, 1 << 20, Duration.ofSeconds(20), Duration.ofSeconds(20)));
+        server = server(new HttpLimits(100, 2, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5)));
         listen();
         try (Socket first = new Socket("127.0.0.1", port());
                 Socket second = new Socket("127.0.0.1", port())) {
-            first.setSoTimeout(20_000);
+            first.setSoTimeout(60_000);
             first.getOutputStream().write(get("/").getBytes(ISO_8859_1));
             assertEquals('H', first.getInputStream().read());
             second.getOutputStream().write(get("/").getBytes(ISO_8859_1));

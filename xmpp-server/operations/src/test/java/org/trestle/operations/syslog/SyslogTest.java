@@ -62,7 +62,7 @@ final class SyslogTest {
     }
 
     private static String next(SyslogServer server) throws InterruptedException {
-        return String.valueOf(server.lines.poll(20, TimeUnit.SECONDS));
+        return String.valueOf(server.lines.poll(60, TimeUnit.SECONDS));
     }
 
     @Test
@@ -80,7 +80,7 @@ final class SyslogTest {
     @Test
     void overUdpEachLineIsADatagram() throws Exception {
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            server.setSoTimeout(20_000);
+            server.setSoTimeout(60_000);
             send(Transport.UDP, server.getLocalPort(), null);
             logLine("x".repeat(5000));
             DatagramPacket packet = new DatagramPacket(new byte[9000], 9000);

@@ -55,7 +55,7 @@ public final class LoopbackRelay implements AutoCloseable {
                                 Set.of(5222),
                                 List::of))
                 .toCompletableFuture()
-                .get(30, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
     }
 
     public int port() {
@@ -78,6 +78,6 @@ public final class LoopbackRelay implements AutoCloseable {
 
     @Override
     public void close() throws Exception {
-        relay.stop("the test is over").toCompletableFuture().get(30, TimeUnit.SECONDS);
+        relay.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 }

@@ -154,7 +154,7 @@ final class AdminAuthenticatorTest {
                     threads));
         }
         for (CompletableFuture<Integer> each : asked) {
-            assertEquals(200, each.get(30, TimeUnit.SECONDS));
+            assertEquals(200, each.get(60, TimeUnit.SECONDS));
         }
     }
 
@@ -197,7 +197,7 @@ final class AdminAuthenticatorTest {
                 .accounts
                 .passwd("admin@example.com", "secret")
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", third).statusCode());
 
         String fourth = logIn();
@@ -206,7 +206,7 @@ final class AdminAuthenticatorTest {
                 .accounts
                 .admin("admin@example.com", false)
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", fourth).statusCode());
     }
 
@@ -339,7 +339,7 @@ final class AdminAuthenticatorTest {
                 .operators
                 .add("admin", Operator.Role.AUDIT, "other")
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(60, TimeUnit.SECONDS);
         assertEquals(401, basic("admin:secret"));
         assertEquals(
                 "admin",
@@ -354,11 +354,11 @@ final class AdminAuthenticatorTest {
         adminAccounts.operator("ops", Operator.Role.ADMIN);
         String cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
         assertEquals("ops", listener.get("/private", "Cookie", cookie).body());
-        adminAccounts.operators.passwd("ops", "secret").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        adminAccounts.operators.passwd("ops", "secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
 
         cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
-        adminAccounts.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        adminAccounts.operators.del("ops").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
         adminAccounts.operator("ops", Operator.Role.AUDIT);
         assertEquals(

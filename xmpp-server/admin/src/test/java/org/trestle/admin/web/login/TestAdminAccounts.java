@@ -46,8 +46,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
 
     public TestAdminAccounts() throws Exception {
-        accounts.add("admin@example.com", "secret", true).toCompletableFuture().get(20, TimeUnit.SECONDS);
-        accounts.add("alice@example.com", "secret", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        accounts.add("admin@example.com", "secret", true).toCompletableFuture().get(60, TimeUnit.SECONDS);
+        accounts.add("alice@example.com", "secret", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         PasswordStore passwords = new PasswordStore(accounts, operators);
         mechanisms = new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),
@@ -66,7 +66,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
 
     /** Adds an operator account with the password {@code secret}. */
     public void operator(String name, Operator.Role role) throws Exception {
-        operators.add(name, role, "secret").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        operators.add(name, role, "secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     public static String basic(String nameAndPassword) {

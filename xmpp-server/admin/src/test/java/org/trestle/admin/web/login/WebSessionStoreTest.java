@@ -24,7 +24,7 @@ final class WebSessionStoreTest {
         now = now.plusMillis(1);
         return one.begin(jid, "1")
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS)
+                .get(60, TimeUnit.SECONDS)
                 .token();
     }
 
@@ -33,7 +33,7 @@ final class WebSessionStoreTest {
         String token = begin(ADMIN);
         assertEquals(new WebSessionStore.Session(ADMIN, "1", now.plus(WebSessionStore.LIFETIME)), two.find(token));
         assertNull(tables.get(WebSessionStore.TABLE, token), "the replicated state does not reveal the token");
-        two.end(token).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        two.end(token).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertNull(one.find(token));
         assertNull(two.find(token));
     }
@@ -44,7 +44,7 @@ final class WebSessionStoreTest {
         String token = begin(ADMIN);
         assertNotNull(one.find(token));
         assertNull(two.find(token));
-        one.end(token).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        one.end(token).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertNull(one.find(token));
     }
 

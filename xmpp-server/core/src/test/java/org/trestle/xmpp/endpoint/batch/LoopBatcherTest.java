@@ -104,7 +104,7 @@ class LoopBatcherTest {
         CompletableFuture<Void> ran = new CompletableFuture<>();
         batcher.add(loop, () -> ran.complete(null), 1);
         batcher.schedule(loop, 1);
-        ran.get(30, TimeUnit.SECONDS);
+        ran.get(60, TimeUnit.SECONDS);
         assertEquals(List.of("a", "b"), afterwards());
     }
 

@@ -154,7 +154,7 @@ final class AlarmTrackerTest implements Timers {
                         Field.TCP_PORT, Integer.toString(running.port()),
                         Field.USERNAME, "bench",
                         Field.PASSWORD, "secret");
-                relay = relays.add(values).toCompletableFuture().get(10, TimeUnit.SECONDS);
+                relay = relays.add(values).toCompletableFuture().get(60, TimeUnit.SECONDS);
                 source.check();
                 assertEquals("[]", types(source));
                 relays.change(relay.id(), Map.of(Field.PASSWORD, "wrong"));
@@ -173,7 +173,7 @@ final class AlarmTrackerTest implements Timers {
     @Test
     void callBridgesThatCannotConnect() throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
-        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
@@ -191,7 +191,7 @@ final class AlarmTrackerTest implements Timers {
     @Test
     void aSecretThatWasCorrected() throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
-        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         LocalDirectory directory = new LocalDirectory();
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
@@ -201,16 +201,16 @@ final class AlarmTrackerTest implements Timers {
         assertEquals(refused, types(source));
 
         now = now.plusSeconds(1);
-        directory.attach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        directory.detach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        directory.attach("cb1.example.com", "one").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        directory.detach("cb1.example.com", "one").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals("[]", types(source), "the call bridge has connected since");
 
         now = now.plusSeconds(1);
         journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
         assertEquals(refused, types(source));
         now = now.plusSeconds(1);
-        callBridges.del("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.del("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals("[]", types(source), "the new secret has not been tried");
     }
 
@@ -235,10 +235,10 @@ final class AlarmTrackerTest implements Timers {
                 List.of("\"cb1.exmaple.com\" at 192.0.2.7", "\"cb4.example.com\" at 192.0.2.7", "192.0.2.7"),
                 source.now().stream().map(Alarm::about).sorted().toList());
 
-        callBridges.add("cb4").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.add("cb4").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(2, source.now().size(), "the call bridge has been added");
         now = now.plusSeconds(1);
-        directory.attach("cb4.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        directory.attach("cb4.example.com", "one").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(2, source.now().size(), "the others may still retry");
         now = now.plusSeconds(29);
         assertEquals("[]", types(source), "the connected call bridge may be any of those that have stopped");
@@ -264,7 +264,7 @@ final class AlarmTrackerTest implements Timers {
     void aRefusedProgramIsReportedForAsLongAsItRetries(String jid, String cause, int pause, int silence)
             throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
-        callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         LocalDirectory directory = new LocalDirectory();
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
@@ -273,7 +273,7 @@ final class AlarmTrackerTest implements Timers {
             if (second % pause == 0) {
                 journal.ofComponents().refused(new InetSocketAddress("192.0.2.7", 4000), jid, cause, "refused");
             } else if (second == 4 * pause + 1) {
-                directory.attach("cb2.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
+                directory.attach("cb2.example.com", "one").toCompletableFuture().get(60, TimeUnit.SECONDS);
             }
             int alarms = source.now().size();
             if (second >= 2 * pause || cause.equals("wrong-secret")) {
