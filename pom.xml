@@ -101,8 +101,6 @@
     <!-- The JUnit tag expression of the tests that run, and the tiers that it omits. The profiles of the other tiers replace both. -->
     <test.tags>!(slow | system | browser | release | kubernetes)</test.tags>
     <test.omittedTiers>slow system browser release extended kubernetes</test.omittedTiers>
-    <!-- The same for the integration tests of deploy/system-tests. -->
-    <it.tags>${test.tags}</it.tags>
     <!-- Skips the unit tests, but not the integration tests. -Dit.test sets it, unless -Dtest is given too. -->
     <unit.skip>${skipTests}</unit.skip>
     <unit.skipWithNamedIT>true</unit.skipWithNamedIT>
@@ -966,15 +964,6 @@
       <properties>
         <test.tags>selection</test.tags>
         <test.omittedTiers>default slow system browser release extended kubernetes</test.omittedTiers>
-      </properties>
-    </profile>
-    <!-- The default tier, and the selection without its integration tests. One pass of ".ci/run" then starts each module's JVMs once. -->
-    <profile>
-      <id>selected-unit-tests</id>
-      <properties>
-        <test.tags>selection | !(slow | system | browser | release | kubernetes)</test.tags>
-        <it.tags>!(slow | system | browser | release | kubernetes)</it.tags>
-        <test.omittedTiers/>
       </properties>
     </profile>
     <!-- With -Dtest, only the named tests run, whatever their tier is, unless they are extended. -->

@@ -237,7 +237,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>(browser | alone) &amp; (${it.tags})</groups>
+              <groups>(browser | alone) &amp; (${test.tags})</groups>
               <excludedGroups>${it.excludedGroups}</excludedGroups>
               <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
               <forkCount>1</forkCount>
@@ -250,7 +250,7 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>${it.tags}</groups>
+              <groups>${test.tags}</groups>
               <excludedGroups>browser,alone,${it.excludedGroups}</excludedGroups>
               <!-- SharedClusterIT runs these classes on one cluster. -Dit.test still selects each of them. -->
               <excludes>
