@@ -10,7 +10,10 @@ import org.trestle.deploy.support.Programs;
 import org.trestle.deploy.support.Shell;
 import org.trestle.deploy.support.TestResources;
 
-/** A writable copy of a minimal Debian system, whose changes stay in memory. */
+/**
+ * A writable copy of a minimal Debian system, whose changes stay in memory. It has the host's release, unless
+ * {@code -Dtrestle.debian} is {@code bookworm} or {@code trixie}.
+ */
 final class RootOverlay {
     private RootOverlay() {}
 
@@ -33,7 +36,7 @@ final class RootOverlay {
     /** Returns the directory of the system. The first call on a host downloads and builds it. */
     private static String image() throws IOException, InterruptedException {
         Programs.need("debootstrap");
-        Shell.Result built = Shell.tryRun("system-tests/src/test/sh/machine-image");
+        Shell.Result built = Shell.tryRun("system-tests/src/test/sh/machine-image", System.getProperty("trestle.debian", ""));
         assertEquals(0, built.exit(), built.text());
         return built.text().lines().reduce((earlier, later) -> later).orElseThrow();
     }
