@@ -153,6 +153,26 @@ final class LauncherArgumentsTest {
                 javaArguments("run").stream().anyMatch(each -> each.startsWith("-XX:G1ExpandByPercentOfAvailable=")));
     }
 
+    @ParameterizedTest
+    @CsvSource({"21.0.8, ''", "25.0.3, allow", "26, deny", "28-ea, deny"})
+    void eachJavaGetsTheOptionsThatPreventItsWarnings(String version, String unsafe) throws Exception {
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"" + version + "\"\n");
+        List<String> arguments = javaArguments("run");
+        assertEquals(
+                unsafe.isEmpty() ? List.of() : List.of("--sun-misc-unsafe-memory-access=" + unsafe),
+                arguments.stream().filter(each -> each.startsWith("--sun-misc")).toList());
+        assertEquals(unsafe.equals("deny"), arguments.contains("--enable-final-field-mutation=ALL-UNNAMED"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Debian, true", "Eclipse Adoptium, true", "Oracle Corporation, false"})
+    void onlyOraclesJavaChecksTheSignatureOfBouncyCastle(String vendor, boolean usesBootClassPath) throws Exception {
+        Files.writeString(home.resolve("java/release"), "IMPLEMENTOR=\"" + vendor + "\"\nJAVA_VERSION=\"21.0.8\"\n");
+        List<String> arguments = javaArguments("run");
+        assertEquals(usesBootClassPath, arguments.stream().anyMatch(each -> each.startsWith("-Xbootclasspath")));
+        assertFalse(arguments.contains(""), "Java would take an empty argument for the main class");
+    }
+
     @Test
     void theProgramsWithoutANodeRunUnderBothNames() throws Exception {
         program = "xmpp";
