@@ -139,11 +139,30 @@
                   </mapper>
                 </data>
                 <data>
+                  <src>${project.basedir}/../CHANGELOG.md</src>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/doc/trestle</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <src>${project.basedir}/src/package/lintian-overrides</src>
+                  <dst>trestle</dst>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/lintian/overrides</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.basedir}/src/package/systemd</src>
                   <type>directory</type>
                   <mapper>
                     <type>perm</type>
-                    <prefix>/lib/systemd/system</prefix>
+                    <prefix>/usr/lib/systemd/system</prefix>
                     <filemode>644</filemode>
                   </mapper>
                 </data>

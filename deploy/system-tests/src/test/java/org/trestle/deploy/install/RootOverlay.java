@@ -36,7 +36,8 @@ final class RootOverlay {
     /** Returns the directory of the system. The first call on a host downloads and builds it. */
     private static String image() throws IOException, InterruptedException {
         Programs.need("debootstrap");
-        Shell.Result built = Shell.tryRun("system-tests/src/test/sh/machine-image", System.getProperty("trestle.debian", ""));
+        Shell.Result built =
+                Shell.tryRun("system-tests/src/test/sh/machine-image", System.getProperty("trestle.debian", ""));
         assertEquals(0, built.exit(), built.text());
         return built.text().lines().reduce((earlier, later) -> later).orElseThrow();
     }

@@ -132,13 +132,15 @@ final class MessageCostTest extends ReplicatedClusterFixture {
             assertEquals(limit.commands(), cluster.log().size() - commandsBefore, "log commands");
             long sent = cluster.frames() - framesBefore;
             assertTrue(sent > 0 && sent <= limit.frames(), sent + " frames instead of at most " + limit.frames());
-            // Class loading, linkage and background work only add to a sample, so the smallest one is the stanza's own cost.
+            // Class loading, linkage and background work only add to a sample, so the smallest one is the stanza's own
+            // cost.
             allocated = Math.min(allocated, cluster.allocatedBytes() - allocatedBefore);
             logBytes = Math.max(logBytes, cluster.log().bytes() - logBytesBefore);
         }
         String measured = allocated + " bytes allocated, " + logBytes + " in the log; " + limit;
         System.out.println("measured: " + measured);
-        assertTrue(allocated > 0 && allocated <= limit.allocatedBytes() + limit.frames() * VIEW_BYTES_PER_FRAME, measured);
+        assertTrue(
+                allocated > 0 && allocated <= limit.allocatedBytes() + limit.frames() * VIEW_BYTES_PER_FRAME, measured);
         assertTrue(logBytes <= limit.logBytes(), measured);
     }
 }
