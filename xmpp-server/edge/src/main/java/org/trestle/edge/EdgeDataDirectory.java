@@ -1,5 +1,6 @@
 package org.trestle.edge;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -8,15 +9,21 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.edge.forward.ServedCluster;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
 
 /**
- * The data directory of an edge. It contains the edge's own key, and the fingerprint of the cluster that may use the edge. It
+ * The data directory of an edge. It contains the edge's own key, the fingerprint of the cluster that may use the edge, and the IDs of its nodes. It
  * contains no secret of that cluster. All methods block.
  */
 public final class EdgeDataDirectory {
@@ -27,6 +34,7 @@ public final class EdgeDataDirectory {
 
     private final Path identityFile;
     private final Path enrollmentFile;
+    private final Path servedFile;
 
     /**
      * The state of this edge's enrollment in a cluster. The enrollment token stays valid until the cluster opens its
@@ -46,6 +54,7 @@ public final class EdgeDataDirectory {
     public EdgeDataDirectory(Path directory) {
         this.identityFile = directory.resolve("identity");
         this.enrollmentFile = directory.resolve("enrollment");
+        this.servedFile = directory.resolve("served-cluster");
     }
 
     /** Returns whether a cluster has enrolled this edge. */
@@ -90,6 +99,33 @@ public final class EdgeDataDirectory {
             out.writeLong(enrollment.expires().getEpochSecond());
             out.writeUTF(enrollment.cluster());
         }));
+    }
+
+    @Nullable
+    ServedCluster served() throws IOException {
+        return Files.exists(servedFile)
+                ? read(servedFile, in -> new ServedCluster(in.readUTF(), Set.copyOf(readIds(in)), readIds(in)))
+                : null;
+    }
+
+    void save(ServedCluster served) throws IOException {
+        DurableFiles.write(servedFile, FORMAT.write(out -> {
+            out.writeUTF(served.fingerprint());
+            for (Collection<String> ids : List.of(served.members(), served.copies())) {
+                out.writeInt(ids.size());
+                for (String id : ids) {
+                    out.writeUTF(id);
+                }
+            }
+        }));
+    }
+
+    private static List<String> readIds(DataInputStream in) throws IOException {
+        List<String> ids = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            ids.add(in.readUTF());
+        }
+        return ids;
     }
 
     private static <T> T read(Path file, VersionedEncoding.Reader<T> fields) throws IOException {

@@ -7,12 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.edge.EdgeDataDirectory.Enrollment;
 import org.trestle.edge.forward.ClusterEnrollmentAuthorizer;
+import org.trestle.edge.forward.ServedCluster;
 
 /**
  * Grants access to the edge only to the cluster that enrolled with the edge's enrollment token. It reads the enrollment
@@ -25,6 +27,8 @@ final class EnrollmentTokenAuthorizer implements ClusterEnrollmentAuthorizer {
     private final EdgeDataDirectory directory;
     private final Executor worker;
     private final Supplier<Instant> clock;
+    private final @Nullable ServedCluster servedBeforeStart;
+    private final AtomicReference<@Nullable ServedCluster> unsaved = new AtomicReference<>();
     private volatile String pinned = "";
     private boolean failing;
 
@@ -46,6 +50,27 @@ final class EnrollmentTokenAuthorizer implements ClusterEnrollmentAuthorizer {
         this.directory = directory;
         this.worker = worker;
         this.clock = clock;
+        this.servedBeforeStart = readServed(directory);
+    }
+
+    private static @Nullable ServedCluster readServed(EdgeDataDirectory directory) {
+        try {
+            return directory.isEnrolled() ? directory.served() : ServedCluster.NONE;
+        } catch (IOException unusable) {
+            log.warn("cannot read which cluster this edge has served, so it chooses again: {}", unusable.getMessage());
+            return null;
+        }
+    }
+
+    @Override
+    public @Nullable ServedCluster servedBeforeStart() {
+        return servedBeforeStart;
+    }
+
+    @Override
+    public void remember(ServedCluster served) {
+        unsaved.set(served);
+        refresh();
     }
 
     @Override
@@ -90,10 +115,17 @@ final class EnrollmentTokenAuthorizer implements ClusterEnrollmentAuthorizer {
 
     /**
      * Reloads the enrollment from the data directory asynchronously. If the operator has reset the enrollment,
-     * {@link #isPinned} then returns false for the old cluster.
+     * {@link #isPinned} then returns false for the old cluster. It also saves the latest {@link ServedCluster}, unless that has succeeded before.
      */
     void refresh() {
-        decide(enrollment -> null);
+        decide(enrollment -> {
+            ServedCluster served = unsaved.get();
+            if (served != null) {
+                directory.save(served);
+                unsaved.compareAndSet(served, null);
+            }
+            return null;
+        });
     }
 
     private CompletionStage<Optional<String>> decide(Decision decision) {

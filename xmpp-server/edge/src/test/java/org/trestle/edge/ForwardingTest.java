@@ -297,9 +297,35 @@ final class ForwardingTest {
             assertForwards(pair(edge, member));
         }
 
+        assertFalse(member.heartbeat(true).foreign());
+    }
+
+    @Test
+    void aCopyNeverGetsClientsAndARestoredClusterDoes() throws Exception {
+        TestEdge edge = edge("");
+        MockNode member = node(edge, "a", "a", "b");
+        MockNode copy = node(edge, "x", "x", "y", "z");
+        for (int i = 0; i < 4; i++) {
+            assertFalse(member.heartbeat(true).foreign());
+        }
         member.heartbeat(false);
-        assertFalse(former.heartbeat(true).foreign());
-        assertFalse(member.heartbeat(true).foreign(), "the larger cluster takes over again");
+        assertTrue(copy.heartbeat(true).foreign());
+        edge.awaitPorts(false);
+
+        // The edge decides about a new link after it has saved its record.
+        keep(MockNode.serving(edge, CLUSTER, "y", "x", "y", "z"));
+        edge.close();
+        edge.start();
+
+        MockNode grownCopy = keep(MockNode.serving(edge, CLUSTER, "w", "w", "x", "y", "z"));
+        MockNode restored = keep(MockNode.serving(edge, CLUSTER, "r", "r"));
+        assertTrue(restored.heartbeat(true).foreign(), "the edge waits for its cluster");
+        TestEdge.eventually("the restored cluster is served", () -> {
+            assertTrue(grownCopy.heartbeat(true).foreign());
+            return !restored.heartbeat(true).foreign();
+        });
+        edge.awaitPorts(true);
+        assertForwards(pair(edge, restored));
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.trestle.edge.forward;
 
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which cluster may use this edge. The methods must not block. */
 public interface ClusterEnrollmentAuthorizer {
@@ -22,4 +23,11 @@ public interface ClusterEnrollmentAuthorizer {
      * the enrolled cluster.
      */
     boolean isPinned(String fingerprint);
+
+    /** Returns what was remembered when the edge started, or null if it was enrolled but has no usable record. */
+    @Nullable
+    ServedCluster servedBeforeStart();
+
+    /** Stores the record for the next start, in the background. */
+    void remember(ServedCluster served);
 }

@@ -25,6 +25,7 @@ final class NodeTunnel {
     private @Nullable EdgePolicy policy;
     private boolean accepting;
     private int silentTicks;
+    private int rivalHeartbeats;
 
     /** @param fingerprint the certificate with which the node has authenticated */
     NodeTunnel(String id, String name, String site, String fingerprint) {
@@ -93,6 +94,11 @@ final class NodeTunnel {
 
     int silentTicks() {
         return silentTicks;
+    }
+
+    /** Counts a heartbeat of another cluster that arrives while this node accepts clients, and returns their number. */
+    int countRivalHeartbeat() {
+        return ++rivalHeartbeats;
     }
 
     boolean isAccepting() {

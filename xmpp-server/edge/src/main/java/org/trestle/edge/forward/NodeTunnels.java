@@ -41,7 +41,14 @@ final class NodeTunnels {
      */
     private static final int MAX_NODES = 64;
 
+    /**
+     * The heartbeats of members after which a foreign node that accepts clients belongs to a copy. One would not prove that,
+     * because it may be the last of a node that has just got a new ID.
+     */
+    private static final int HEARTBEATS_BESIDE_A_COPY = 4;
+
     private final EventLoop loop;
+    private final ClusterSelector clusters;
     private final String site;
     private final ClusterEnrollmentAuthorizer gate;
     private final EdgeTurnRelayOperations relay;
@@ -74,6 +81,8 @@ final class NodeTunnels {
         this.gate = gate;
         this.relay = relay;
         this.onChange = onChange;
+        this.clusters = new ClusterSelector(gate);
+        loop.schedule(clusters::endStartWait, ClusterSelector.START_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     EdgePolicy policy() {
@@ -89,7 +98,7 @@ final class NodeTunnels {
      * still authenticate, for example if it has left the cluster but kept the cluster's key.
      */
     boolean isForeign(NodeTunnel node) {
-        return policyOwner != null && !policy.members().contains(node.id());
+        return clusters.isForeign(node.id());
     }
 
     private Stream<NodeTunnel> servingMembers() {
@@ -104,6 +113,7 @@ final class NodeTunnels {
     @Nullable
     NodeTunnel connect(ControlMessage.Hello hello, String fingerprint, Channel link, InetAddress address) {
         dropUnpinnedCluster();
+        clusters.onAdmitted(fingerprint);
         if (byInstance.size() >= MAX_NODES && !byInstance.containsKey(hello.instance())) {
             return null;
         }
@@ -136,24 +146,43 @@ final class NodeTunnels {
         EdgePolicy offered = node.policy();
         if (accepting && offered != null && isForeign(node)) {
             configure(node, offered);
+        } else if (accepting && policy.members().contains(node.id())) {
+            noteRivals();
         }
         onChange.run();
+    }
+
+    private void noteRivals() {
+        List<NodeTunnel> rivals = byInstance.values().stream()
+                .filter(node -> node.isAccepting() && isForeign(node))
+                .toList();
+        if (rivals.isEmpty()) {
+            clusters.onUnrivaled();
+        }
+        for (NodeTunnel rival : rivals) {
+            EdgePolicy offered = rival.policy();
+            if (offered != null
+                    && rival.countRivalHeartbeat() >= HEARTBEATS_BESIDE_A_COPY
+                    && clusters.onRival(offered.members())) {
+                log.warn(
+                        "node {} has this edge's key, but belongs to a copy of the cluster, so it will never get clients; stop it, or"
+                                + " run \"trestle edge init --reset\" here and \"edge add\" there if it is to replace the cluster",
+                        rival.name());
+            }
+        }
     }
 
     /**
      * Applies the edge settings that a node has sent. Every node sends each change, so the edge converges on the
      * cluster's current settings.
      *
-     * <p>Settings from a node outside the current member list are normally ignored, so that clients are never split
-     * between two clusters. Such a node still has the cluster's key: it may have left the cluster, or belong to a
-     * cluster that was restored from a backup. Its settings are applied in two cases: no current member accepts
-     * clients, or they list more members than the current settings do.
+     * <p>Only the settings of the cluster that the {@link ClusterSelector} chooses are applied, so that clients are never
+     * split between two clusters.
      */
     void configure(NodeTunnel node, EdgePolicy received) {
         node.policy(received);
-        if (isForeign(node)
-                && servingMembers().findAny().isPresent()
-                && received.members().size() <= policy.members().size()) {
+        if (!clusters.offer(
+                node.id(), received.members(), servingMembers().findAny().isPresent())) {
             return;
         }
         policy = received;

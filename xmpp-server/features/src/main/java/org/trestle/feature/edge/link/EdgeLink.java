@@ -65,12 +65,16 @@ final class EdgeLink {
     private static final int MAX_STATUS_REQUESTS = 64;
 
     private final Dependencies node;
-    private final String instance = UUID.randomUUID().toString();
     private final DataConnections data;
     private final Deque<CompletableFuture<EdgeStatusReport>> statusRequests = new ArrayDeque<>();
 
     private final Map<TunnelTicket, CompletableFuture<Void>> connectRequests = new HashMap<>();
     private EdgeRecord edge;
+
+    /** The ID with which this node has greeted the edge. It changes when the node joins, leaves or recovers a cluster. */
+    private String nodeId = "";
+
+    private String instance = "";
     private @Nullable ControlConnection connection;
     private @Nullable Future<?> nextTick;
     private @Nullable AdvertisedEdgeConfig profile;
@@ -203,6 +207,10 @@ final class EdgeLink {
 
     private void dial() {
         dialedNanos = System.nanoTime();
+        if (hasNewNodeId()) {
+            nodeId = node.parts().cluster().self().value();
+            instance = UUID.randomUUID().toString();
+        }
         ControlConnection dialed = new ControlConnection(this::received, this::ended);
         connection = dialed;
         dialed.open(
@@ -210,10 +218,14 @@ final class EdgeLink {
                 edge,
                 new ControlMessage.Hello(
                         ControlMessage.VERSION,
-                        node.parts().cluster().self().value(),
+                        nodeId,
                         instance,
                         node.parts().nodeName(),
                         node.parts().site()));
+    }
+
+    private boolean hasNewNodeId() {
+        return !nodeId.equals(node.parts().cluster().self().value());
     }
 
     private Duration timeout() {
@@ -256,6 +268,10 @@ final class EdgeLink {
      */
     private void synchronize() {
         followSiteDrain();
+        if (connection != null && hasNewNodeId()) {
+            // The edge would take the settings of this node's new cluster for those of its former one.
+            connection.end(LinkFailure.NEW_NODE_ID);
+        }
         if (!welcomed) {
             return;
         }

@@ -25,7 +25,7 @@ public record LinkFailure(Kind kind, String description) {
                 "if the edge was reinstalled, print a new token on its host (trestle edge init) and enroll it again under the same name; otherwise check the address"),
         REJECTED("enroll the edge again under the same name, with a new token"),
         FOREIGN(
-                "if this node has left that cluster or was restored from its backup, remove the edge here; otherwise stop the other nodes"),
+                "if this cluster is a copy of that one or has left it, remove the edge here; if it replaces that one, run \"trestle edge init --reset\" on the edge's host, and add the edge again under the same name"),
         BROKEN("see the edge's log (journalctl -u trestle-edge); the node dials again every second");
 
         private final String remedy;
@@ -40,6 +40,8 @@ public record LinkFailure(Kind kind, String description) {
     }
 
     static final LinkFailure CLOSED = new LinkFailure(Kind.BROKEN, "was closed by the edge");
+    static final LinkFailure NEW_NODE_ID =
+            new LinkFailure(Kind.BROKEN, "is opened again, because this node has a new ID");
     static final LinkFailure SILENT = new LinkFailure(Kind.TIMED_OUT, "timed out: the edge does not answer");
 
     static LinkFailure rejected(String reason) {
