@@ -1,15 +1,20 @@
 package org.trestle.deploy.clients;
 
+import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jivesoftware.smack.ConnectionListener;
 import org.jivesoftware.smack.SmackException.NoResponseException;
 import org.jivesoftware.smack.SmackException.NotConnectedException;
 import org.jivesoftware.smack.StanzaCollector;
 import org.jivesoftware.smack.StanzaListener;
+import org.jivesoftware.smack.XMPPConnection;
 import org.jivesoftware.smack.XMPPException.XMPPErrorException;
 import org.jivesoftware.smack.filter.StanzaFilter;
 import org.jivesoftware.smack.packet.IQ;
@@ -56,6 +61,39 @@ public final class SinttestConnection extends XMPPTCPConnection {
     public SinttestConnection(XMPPTCPConnectionConfiguration configuration) {
         super(configuration);
         ALL.add(this);
+    }
+
+    /**
+     * Smack answers roster pushes on another thread. If it disconnects meanwhile, the answer or its {@code <r/>} stays in the writer's
+     * queue, and precedes the stream header of the next connection. Prosody rejects such a stream too. This waits for that thread, and
+     * empties the queue before a new session.
+     */
+    static void discardLateAnswers(XMPPConnection connection) {
+        if (!(connection instanceof XMPPTCPConnection tcp)) {
+            return;
+        }
+        tcp.addConnectionListener(new ConnectionListener() {
+            @Override
+            public void connecting(XMPPConnection same) {
+                CompletableFuture<Void> answered = new CompletableFuture<>();
+                ASYNC_BUT_ORDERED.performAsyncButOrdered(tcp, () -> answered.complete(null));
+                answered.join();
+                if (!tcp.isSmResumptionPossible()) {
+                    ((Queue<?>) field(field(tcp, XMPPTCPConnection.class, "packetWriter"), PacketWriter.class, "queue"))
+                            .clear();
+                }
+            }
+        });
+    }
+
+    private static Object field(Object owner, Class<?> declaringClass, String name) {
+        try {
+            Field field = declaringClass.getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(owner);
+        } catch (ReflectiveOperationException changed) {
+            throw new LinkageError("this version of Smack has no field " + name, changed);
+        }
     }
 
     @Override

@@ -2,14 +2,12 @@ package org.trestle.deploy.clients;
 
 import java.net.InetAddress;
 import java.security.Security;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
@@ -18,7 +16,6 @@ import org.igniterealtime.smack.inttest.XmppConnectionDescriptor;
 import org.igniterealtime.smack.inttest.XmppConnectionManager;
 import org.jivesoftware.smack.XMPPConnection;
 import org.jivesoftware.smack.XMPPConnectionRegistry;
-import org.jivesoftware.smack.packet.Presence;
 import org.jivesoftware.smack.roster.Roster;
 import org.jivesoftware.smack.roster.RosterLoadedListener;
 import org.jivesoftware.smack.tcp.XMPPTCPConnection;
@@ -33,8 +30,6 @@ import org.jivesoftware.smackx.omemo.signal.SignalOmemoService;
 public final class SinttestMain {
     static final String NODES = "trestle.sinttest.addresses";
     static final String CONNECTION = "listeners-first";
-
-    private static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
     /** The field keeps the logger, and thereby its filter, from being collected. */
     private static final Logger FRAMEWORK_LOG = Logger.getLogger(SmackIntegrationTestFramework.class.getName());
@@ -54,7 +49,7 @@ public final class SinttestMain {
         SignalOmemoService.acknowledgeLicense();
         SignalOmemoService.setup();
         Socks5Proxy.setLocalSocks5ProxyEnabled(false); // File transfers must use the server's proxy.
-        XMPPConnectionRegistry.addConnectionCreationListener(SinttestMain::answerRequestsBeforeDisconnecting);
+        XMPPConnectionRegistry.addConnectionCreationListener(SinttestConnection::discardLateAnswers);
         reloadRostersBeforeEachTest();
         SmackIntegrationTestFramework.main(arguments);
     }
@@ -98,16 +93,6 @@ public final class SinttestMain {
         } finally {
             roster.removeRosterLoadedListener(listener);
         }
-    }
-
-    /**
-     * Smack answers requests, such as roster pushes, on other threads. If it disconnects meanwhile, it writes the answer ahead of
-     * the stream header of its next connection. Smack does not reveal when it has answered, so this allows time for it.
-     */
-    private static void answerRequestsBeforeDisconnecting(XMPPConnection connection) {
-        connection.addPresenceInterceptor(
-                presence -> LockSupport.parkNanos(ANSWER_TIME.toNanos()),
-                presence -> presence.getType() == Presence.Type.unavailable && presence.getTo() == null);
     }
 
     private static void offer(String name, Class<? extends XMPPTCPConnection> kind, Supplier<InetAddress> node)
