@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.jwt.consumer.InvalidJwtException;
 import org.jose4j.jwt.consumer.JwtConsumer;
@@ -20,6 +21,7 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
     static final String JITSI = "http://jitsi.org/jitmeet";
     private static final String NAME = "[A-Za-z_][A-Za-z0-9_-]*";
     private static final String ANY = "*";
+    private static final Set<String> MODERATOR_AFFILIATIONS = Set.of("owner", "moderator", "teacher");
 
     private static final JwtConsumer READER = new JwtConsumerBuilder()
             .setSkipAllValidators()
@@ -93,12 +95,10 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
         return context.get("user") instanceof Map<?, ?> user ? user : Map.of();
     }
 
-    /**
-     * Returns whether the token makes the user a moderator, either with {@code moderator: true} or with
-     * {@code affiliation: owner}.
-     */
+    /** Returns whether the token makes the user a moderator, as it does with Jitsi's module {@code token_affiliation}. */
     boolean isModerator() {
-        return "true".equals(String.valueOf(user().get("moderator"))) || "owner".equals(user().get("affiliation"));
+        return "true".equals(String.valueOf(user().get("moderator")))
+                || MODERATOR_AFFILIATIONS.contains(String.valueOf(user().get("affiliation")));
     }
 
     /** Returns the identity element for the user's presence, or null if the token contains no user. */

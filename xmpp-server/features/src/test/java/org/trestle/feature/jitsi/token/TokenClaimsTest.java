@@ -1,5 +1,6 @@
 package org.trestle.feature.jitsi.token;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,6 +35,14 @@ final class TokenClaimsTest {
     void otherSyntaxOpensNoMeeting(String pattern) {
         assertTrue(claims(pattern, true).hasUnsupportedPattern());
         assertFalse(claims(pattern, true).allowsRoom("a"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"owner, true", "moderator, true", "teacher, true", "member, false", "student, false", "Owner, false"})
+    void someAffiliationsMakeAModerator(String affiliation, boolean isModerator) {
+        JwtClaims claims = Tokens.claims("*", 300);
+        claims.setClaim("context", Map.of("user", Map.of("affiliation", affiliation)));
+        assertEquals(isModerator, TokenClaims.of(Tokens.of(claims, "secret")).isModerator());
     }
 
     @Test
