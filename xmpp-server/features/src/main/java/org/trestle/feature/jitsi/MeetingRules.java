@@ -39,7 +39,9 @@ final class MeetingRules implements RoomRules {
 
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
     private static final String HEALTH_CHECK_PREFIX = "__jicofo-health-check";
-    private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_]*");
+
+    /** Besides the IDs of Jitsi's clients, this accepts the telephone numbers and SIP user names that Jigasi can use. */
+    private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9+.-][a-zA-Z0-9+._-]*");
 
     private final JitsiInstallation installation;
     private final Tables tables;
@@ -95,7 +97,7 @@ final class MeetingRules implements RoomRules {
         if (!installation.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(
                     Condition.NOT_ALLOWED,
-                    "a nickname in a meeting may contain only letters, digits and _, and cannot begin with _");
+                    "a nickname in a meeting may contain only letters, digits and + - . _, and cannot begin with _");
         }
         return first(each -> each.checkNickname(room, nick, user));
     }
@@ -259,6 +261,11 @@ final class MeetingRules implements RoomRules {
     @Override
     public boolean seesPresence(BareJid room, Jid receiver, Jid other) {
         return serviceRules.stream().allMatch(each -> each.seesPresence(room, receiver, other));
+    }
+
+    @Override
+    public boolean seesAvailablePresence(BareJid room, Jid receiver, Jid other) {
+        return serviceRules.stream().allMatch(each -> each.seesAvailablePresence(room, receiver, other));
     }
 
     @Override

@@ -188,6 +188,17 @@ final class JitsiDefaultModulesTest {
         assertEquals("participant", item(join(other, ROOM, "carol"), "role"));
     }
 
+    /** Jigasi can derive a caller's nickname from the user part of its SIP address. */
+    @Test
+    void aNicknameMayBeATelephoneNumberButNoMarkup() throws Exception {
+        for (String nick : List.of("-4930123", "+4930123", "030-123", "ann.lee")) {
+            assertEquals("participant", item(join(meet.participant(0, "standup"), ROOM, nick), "role"), nick);
+        }
+        for (String nick : List.of("a<b", "a b", "a'b", "a/b")) {
+            assertRefused(Condition.NOT_ALLOWED, join(meet.participant(1, "standup"), ROOM, nick));
+        }
+    }
+
     @Test
     void aKickedModeratorHasNoRightsInTheOtherRooms() throws Exception {
         BareJid room = breakoutRoom();

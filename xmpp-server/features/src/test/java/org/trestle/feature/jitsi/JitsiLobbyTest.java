@@ -231,6 +231,45 @@ final class JitsiLobbyTest {
         until(bob, ROOM + "/" + nick(bob));
     }
 
+    /** A moderator's client shows every occupant of the lobby as knocking, unless it knows it from its own room. */
+    @Test
+    void moderatorsGetOnlyThePresenceOfWaitingUsers() throws Exception {
+        until(enter(bob, ROOM, nick(bob)), ROOM + "/" + nick(bob));
+        meet.makeModerator(bob, ROOM);
+        sets(field("membersonly", "true"));
+        wait(carol);
+        bob.drained();
+
+        List<Stanza> before = until(enter(bob, LOBBY, nick(bob)), LOBBY + "/" + nick(bob));
+        enter(bob, LOBBY, nick(bob), named("Bob"));
+        until(bob, LOBBY + "/" + nick(bob));
+
+        assertEquals(
+                List.of(Jid.of(LOBBY + "/" + nick(carol))),
+                before.stream().map(Stanza::from).toList());
+        alice.expectNothing();
+        carol.expectNothing();
+        bob.message(Message.Type.GROUPCHAT, LOBBY.toString(), "I will answer");
+        alice.expectMessage("I will answer");
+    }
+
+    @Test
+    void aWaitingUserWhoBecomesAModeratorStopsKnockingWhenItLeavesTheLobby() throws Exception {
+        sets(field("membersonly", "true"));
+        wait(bob);
+        Element owner = Element.of("item", MUC + "#admin")
+                .attribute("jid", bob.jid.bare().toString())
+                .attribute("affiliation", "owner")
+                .build();
+        asks(Iq.Type.SET, ROOM, Element.of("query", MUC + "#admin").child(owner).build());
+
+        bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(LOBBY + "/" + nick(bob))));
+
+        assertEquals(
+                Presence.Type.UNAVAILABLE,
+                present(alice, LOBBY + "/" + nick(bob)).type());
+    }
+
     @Test
     void rejectionIsSentToTheUserAndTheMeeting() throws Exception {
         sets(field("membersonly", "true"));

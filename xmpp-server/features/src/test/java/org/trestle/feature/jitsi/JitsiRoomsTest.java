@@ -116,7 +116,7 @@ final class JitsiRoomsTest {
     void nicknamesAreRestricted() throws Exception {
         meet.meet("standup", alice);
         enter(bob, ROOM, "focus").expectError(Condition.CONFLICT, ROOM + "/focus");
-        enter(bob, ROOM, "a-b").expectError(Condition.NOT_ALLOWED, ROOM + "/a-b");
+        enter(bob, ROOM, "a:b").expectError(Condition.NOT_ALLOWED, ROOM + "/a:b");
         String carols = nick(meet.participant(1, "standup")); // She may be moving between two rooms.
         enter(bob, ROOM, carols).expectError(Condition.CONFLICT, ROOM + "/" + carols);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/other")));

@@ -45,6 +45,15 @@ record LobbyRules(LobbyService lobby) implements RoomRules {
         return affiliation(room, receiver) == Affiliation.OWNER;
     }
 
+    /**
+     * A client would show a moderator who is in another room of the meeting as knocking. Every departure is still sent, because
+     * the occupant may have become a moderator while it was waiting.
+     */
+    @Override
+    public boolean seesAvailablePresence(BareJid room, Jid receiver, Jid other) {
+        return seesPresence(room, receiver, other) && affiliation(room, other) != Affiliation.OWNER;
+    }
+
     @Override
     public @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
         return StanzaError.of(Condition.FORBIDDEN, "a lobby forwards only messages");

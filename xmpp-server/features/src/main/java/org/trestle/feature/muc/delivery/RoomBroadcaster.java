@@ -221,7 +221,7 @@ public final class RoomBroadcaster {
                 if (other.primary()
                         && !other.nick().equals(occupant.nick())
                         && live.isVisible(other)
-                        && rules.seesPresence(live.address(), occupant.jid(), other.jid())) {
+                        && rules.seesAvailablePresence(live.address(), occupant.jid(), other.jid())) {
                     all.add(existingPresence(live, room, other, occupant));
                 }
             }
@@ -438,7 +438,11 @@ public final class RoomBroadcaster {
         RoomRules rules = store.rules(live);
         return to -> {
             boolean own = to.nick().equals(occupant.nick());
-            if (!own && !rules.seesPresence(live.address(), to.jid(), occupant.jid())) {
+            boolean isSeen = own
+                    || (type == Presence.Type.AVAILABLE
+                            ? rules.seesAvailablePresence(live.address(), to.jid(), occupant.jid())
+                            : rules.seesPresence(live.address(), to.jid(), occupant.jid()));
+            if (!isSeen) {
                 return null;
             }
             boolean showJid = open || own || to.role() == Role.MODERATOR;

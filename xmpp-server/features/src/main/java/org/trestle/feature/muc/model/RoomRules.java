@@ -188,6 +188,11 @@ public interface RoomRules {
         return sees(room, receiver, other);
     }
 
+    /** Returns whether the presence that {@code receiver} gets includes the available one, and not only the departure. */
+    default boolean seesAvailablePresence(BareJid room, Jid receiver, Jid other) {
+        return seesPresence(room, receiver, other);
+    }
+
     /**
      * Called when members-only is turned on or off; the rules may add writes to {@code change}. The returned elements
      * are broadcast in the name of the occupant who changed the setting.
