@@ -16,20 +16,20 @@ jobs:
     runs-on: ubuntu-24.04
     # The tests need Debian's packages, and create namespaces.
     container:
-      image: debian:12
+      image: debian:${{ matrix.debian }}
       options: --privileged --init --shm-size 2g
     strategy:
       fail-fast: false
       matrix:
+        debian: [12, 13]
         tier: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "system", "browser", "release", "extended", "kubernetes"]' || '[""]') }}
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates curl procps python3 openjdk-17-jdk-headless
+      - run: apt-get update && apt-get install -y git ca-certificates curl procps python3 default-jdk-headless
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The upgrade tests build the earlier releases.
       - run: git config --global --add safe.directory "$PWD"
-      - if: matrix.tier
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
       - if: matrix.tier == 'release' || matrix.tier == 'extended' || matrix.tier == 'kubernetes'
         uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25}
@@ -44,8 +44,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          - {host: ubuntu-24.04, java: 17}
           - {host: ubuntu-24.04, java: 21}
-          - {host: ubuntu-24.04, java: 25}
           - {host: ubuntu-24.04-arm, java: 17}
     steps:
       - uses: actions/checkout@v5

@@ -66,7 +66,7 @@ final class PackageIT {
         inside = new ArrayList<>(network.wrapper(1));
         inside.addAll(List.of("chroot", machine.toString()));
         inside.addAll(SystemdMachines.ENVIRONMENT);
-        runInside("apt-get", "install", "default-jre-headless", "curl", "openssl");
+        runInside("apt-get", "install", "default-jre-headless", "adduser", "curl", "openssl");
     }
 
     @AfterEach
