@@ -19,6 +19,7 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.logs.Logs;
 import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.ReloadHandler;
 import org.trestle.runtime.process.SecretFileCheck;
 import org.trestle.runtime.process.SighupHandler;
 import org.trestle.runtime.process.SystemdNotifier;
@@ -42,14 +43,14 @@ public final class ConnectorMain {
     private static final Duration UPGRADE_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     private final Object lock = new Object();
-    private final Path file;
     private final ConnectorService connector;
+    private final ReloadHandler reloads;
     private BuildInfo installed = BuildInfo.CURRENT;
-    private boolean reloadFailed;
 
-    private ConnectorMain(Path file, ConnectorService connector) {
-        this.file = file;
+    private ConnectorMain(Path file, Options options, ConnectorService connector) {
         this.connector = connector;
+        reloads = new ReloadHandler(
+                ReloadHandler.Program.CONNECTOR, file, options, ConnectorConfig::needsRestart, this::apply);
     }
 
     public static void main(String[] arguments) {
@@ -89,7 +90,7 @@ public final class ConnectorMain {
             if (warning != null) {
                 log.warn("{}", warning);
             }
-            new ConnectorMain(file, connector).serve();
+            new ConnectorMain(file, options, connector).serve();
             return 0;
         } catch (ConfigurationException failure) {
             err.println("trestle: " + (checkOnly ? "" : "cannot start the connector: ") + failure.getMessage());
@@ -125,19 +126,16 @@ public final class ConnectorMain {
 
     private void reload() {
         synchronized (lock) {
-            try {
-                Options options = ConfigFile.read(file);
-                NodeConfig.Log logging = NodeConfig.Log.read(options);
-                connector.reload(ConnectorConfig.read(options));
-                Logs.set(logging);
-                options.secretWarnings().forEach(each -> log.warn("{}", each));
-                reloadFailed = false;
-            } catch (ConfigurationException invalid) {
-                log.warn("the reload has failed, so the previous configuration stays in use: {}", invalid.getMessage());
-                reloadFailed = true;
-            }
+            reloads.reload();
             reportStatus();
         }
+    }
+
+    private void apply(Options options) throws ConfigurationException {
+        NodeConfig.Log logging = NodeConfig.Log.read(options);
+        connector.reload(ConnectorConfig.read(options));
+        Logs.set(logging);
+        options.secretWarnings().forEach(each -> log.warn("{}", each));
     }
 
     private void checkForUpgrade() {
@@ -160,7 +158,11 @@ public final class ConnectorMain {
     }
 
     private void reportStatus() {
-        connector.report(!installed.equals(BuildInfo.CURRENT), reloadFailed);
-        SystemdNotifier.status((reloadFailed ? "the last reload has failed, see the log; " : "") + versionStatus());
+        List<String> pending = reloads.state().pending();
+        boolean reloadFailed = reloads.state().failure() != null;
+        connector.report(!installed.equals(BuildInfo.CURRENT) || !pending.isEmpty(), reloadFailed);
+        SystemdNotifier.status((reloadFailed ? "the last reload has failed, see the log; " : "")
+                + (pending.isEmpty() ? "" : "restart pending for " + String.join(", ", pending) + "; ")
+                + versionStatus());
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.operations.cluster.ClusterConfig;
@@ -19,6 +20,7 @@ import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.ReloadStateFile;
 import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
@@ -99,14 +101,15 @@ public final class DoctorMain {
                 }
                 return CommandLineClient.type("xmpp", typed);
             } else {
-                findings = StartupDiagnosis.findings(
+                findings = new ArrayList<>(ReloadStateFile.findings(Stream.ofNullable(arguments.config())));
+                findings.addAll(StartupDiagnosis.findings(
                         options.node(),
                         (config, settings) ->
                                 options.cluster().settings(config).placement().witness()
                                         ? ClusterConfig.ports(config.listen())
                                         : NodeRuntime.ports(config, settings),
                         isPackaged ? NodeStartCommandHint.packaged() : commandLine("run", arguments),
-                        commandLine("doctor", arguments));
+                        commandLine("doctor", arguments)));
             }
         } catch (ConfigurationException failure) {
             findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(failure.getMessage())));

@@ -26,6 +26,7 @@ import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.process.DataDirectoryLock;
 import org.trestle.runtime.process.NativeLibraryDirectory;
 import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.ReloadHandler;
 import org.trestle.runtime.process.SighupHandler;
 import org.trestle.runtime.process.StartException;
 import org.trestle.runtime.process.SystemdNotifier;
@@ -92,7 +93,7 @@ public final class EdgeMain {
                 boolean reset = options.remove(RESET) != null;
                 out.print(EdgeInitializer.initialize(file, options, reset));
             } else {
-                serve(EdgeOptions.load(file));
+                serve(EdgeOptions.load(file), file);
             }
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException | StartException | IOException failed) {
@@ -122,7 +123,7 @@ public final class EdgeMain {
         return options;
     }
 
-    private static void serve(EdgeOptions options)
+    private static void serve(EdgeOptions options, Path file)
             throws ConsoleException, PkiException, StartException, IOException, InterruptedException {
         Logs.set(options.node().log());
         CountDownLatch stopping = new CountDownLatch(1);
@@ -135,12 +136,19 @@ public final class EdgeMain {
             try (EdgeProxyServer edge =
                     EdgeProxyServer.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
                 Programs.onStop(() -> stop(stopping, stopped));
+                ReloadHandler reloads = new ReloadHandler(
+                        ReloadHandler.Program.EDGE, file, options.source(), name -> true, EdgeOptions::read);
                 SystemdNotifier.ready();
                 FileChangeDetector files =
                         new FileChangeDetector(() -> options.turn().tls().files());
                 for (long polls = 1; !stopping.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS); polls++) {
                     edge.checkEnrollment();
-                    if (files.changed() || reload.getAndSet(false) || polls % POLLS_PER_CERTIFICATE_CHECK == 0) {
+                    boolean reloading = reload.getAndSet(false);
+                    if (reloading) {
+                        reloads.reload();
+                        edge.reportReload(reloads.warning());
+                    }
+                    if (files.changed() || reloading || polls % POLLS_PER_CERTIFICATE_CHECK == 0) {
                         edge.reloadCertificate();
                     }
                 }

@@ -46,7 +46,7 @@ final class Node implements AutoCloseable {
         Node node = new Node(options);
         try {
             if (options.cluster().placement().witness()) {
-                node.commands = WitnessWiring.start(options, node.started, node.startup);
+                node.commands = WitnessWiring.start(options, node.started, node.startup, task -> node.renewal = task);
             } else {
                 node.build();
             }
@@ -79,7 +79,7 @@ final class Node implements AutoCloseable {
         return Objects.requireNonNull(accounts);
     }
 
-    /** Reloads the certificates, in case they have been renewed. Thread-safe. */
+    /** Reloads the certificates, in case they have been renewed, and names the changed options. Thread-safe. */
     void renew() {
         renewal.run();
     }
@@ -116,9 +116,11 @@ final class Node implements AutoCloseable {
                 },
                 runtime.metrics);
         started.add("certificate reloading", certificates);
+        Runnable reloadOptions = options.reloadTask(core.optionsCheck);
         renewal = () -> {
             certificates.reloadNow();
             services.acme.now();
+            reloadOptions.run();
         };
         for (Subsystem subsystem : subsystems) {
             subsystem.start();

@@ -38,6 +38,7 @@ import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.drain.DrainCapability;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.SiteAnalyzer;
 import org.trestle.operations.sites.SiteCapability;
@@ -78,6 +79,7 @@ final class NodeCore {
     final StoreCommands store;
     final BackupCreator backups;
     final NodeListQuery nodeList;
+    final OptionsCheck optionsCheck;
 
     private final NodeOptions options;
     private final NodeConfig config;
@@ -95,6 +97,7 @@ final class NodeCore {
         services = new XmppAndTurnWiring(options, runtime, access, hooks, started);
         monitoring = new NodeMonitoring(options, runtime, access, services, started);
         cluster = runtime.cluster;
+        optionsCheck = options.check(cluster);
         sharedRosters = new SharedRosterSync(cluster);
         timers = runtime.timers;
         context = new NodeContext(
@@ -187,7 +190,8 @@ final class NodeCore {
                 cluster,
                 address -> NodeAddressUpdater.adopt(config.node(), runtime.network, address),
                 cluster.certificates(),
-                access.clusterKey);
+                access.clusterKey,
+                optionsCheck::warnAfterJoin);
     }
 
     CallsCapability.Parts forCalls() {
@@ -268,6 +272,7 @@ final class NodeCore {
         return new HostCapability.Parts(List.of(
                 monitoring.diagnosis.hostChecks(),
                 new ClusterSecretCheck(options.cluster().secret()),
+                optionsCheck,
                 monitoring.addresses));
     }
 

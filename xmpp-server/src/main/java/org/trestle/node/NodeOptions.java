@@ -7,10 +7,12 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.ssh.SshConfig;
 import org.trestle.bridge.BridgeConfig;
 import org.trestle.bridge.connector.ConnectorConfig;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.EdgeConfig;
 import org.trestle.feature.reachability.ReachabilityConfig;
 import org.trestle.operations.certificates.acme.AcmeConfig;
 import org.trestle.operations.cluster.ClusterConfig;
+import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.web.WebConfig;
 import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.runtime.config.ConfigFile;
@@ -20,6 +22,7 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.process.InstallationEnvironment;
 import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.ReloadHandler;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.relay.TurnOptions;
 
@@ -56,6 +59,11 @@ record NodeOptions(
         Options options = ConfigFile.read(file);
         LimitOptions.install(options);
         LimitOptions.checkBudgets(options, Capabilities::budgets);
+        return read(options, file, data);
+    }
+
+    /** Validates options that have been read from {@code file}, without applying any. */
+    static NodeOptions read(Options options, @Nullable Path file, @Nullable Path data) throws ConfigurationException {
         NodeOptions all = new NodeOptions(
                 NodeConfig.read(options, data),
                 ClusterConfig.read(options),
@@ -78,6 +86,29 @@ record NodeOptions(
         ConnectorConfig.read(options);
         all.checkShared(options);
         return all;
+    }
+
+    /** Creates the check of these options. A node has only one, because it also answers the other members. */
+    OptionsCheck check(Cluster member) {
+        return new OptionsCheck(
+                member,
+                node.data(),
+                arguments.config(),
+                source,
+                cluster.placement().witness());
+    }
+
+    /** Returns the task that names the changed options at a reload. A node applies none of them. */
+    Runnable reloadTask(OptionsCheck check) {
+        Path file = arguments.config();
+        return file == null
+                ? () -> {}
+                : new ReloadHandler(
+                        ReloadHandler.Program.NODE,
+                        file,
+                        source,
+                        check::needsRestart,
+                        changed -> read(changed, file, arguments.data()))::reload;
     }
 
     private void checkShared(Options options) throws ConfigurationException {

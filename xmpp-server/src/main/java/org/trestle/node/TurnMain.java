@@ -14,6 +14,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +37,7 @@ import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.TlsIdentityProvider;
 import org.trestle.runtime.process.NativeLibraryDirectory;
 import org.trestle.runtime.process.Programs;
+import org.trestle.runtime.process.ReloadHandler;
 import org.trestle.runtime.process.SecretFileCheck;
 import org.trestle.runtime.process.SighupHandler;
 import org.trestle.runtime.process.SystemdNotifier;
@@ -64,9 +67,13 @@ public final class TurnMain {
 
     private static final Logger log = LoggerFactory.getLogger(TurnMain.class);
     private static final long TIMEOUT_SECONDS = 10;
+
+    /** The options that a reload applies. */
+    private static final Set<String> CREDENTIALS = Set.of("trestle.turn.users", "trestle.turn.keys");
+
     private static final String USAGE = """
             trestle turn --config FILE
-              --config FILE  the relay's configuration, including users and keys: trestle.turn { … }
+              --config FILE  the relay's configuration, including users and keys: trestle.turn { … }; SIGHUP reloads these
             """;
 
     private TurnMain() {}
@@ -89,10 +96,8 @@ public final class TurnMain {
             NodeOptions config = NodeOptions.load(file, null);
             Logs.set(config.node().log());
             RelayHeapLimit.apply(config.turn());
-            warnIfWorldReadable(file, config.turn());
-            config.source().secretWarnings().forEach(each -> log.warn("{}", each));
             NativeLibraryDirectory.choose(config.node().data());
-            serve(config);
+            serve(config, file);
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException failure) {
             err.println("trestle: cannot start the relay: " + failure.getMessage());
@@ -118,7 +123,8 @@ public final class TurnMain {
         }
     }
 
-    private static void serve(NodeOptions config) throws ConsoleException, PkiException, InterruptedException {
+    private static void serve(NodeOptions config, Path file)
+            throws ConsoleException, PkiException, InterruptedException {
         HostNetworkMonitor network = HostNetworkMonitor.start();
         RelayAddressTracker addresses = new RelayAddressTracker(InetAddress::getAllByName, System::nanoTime);
         RelayAddressPlan plan = addresses.plan(request(config, network.current()), network.current(), null);
@@ -133,8 +139,18 @@ public final class TurnMain {
                     keys.own().certificateFile(),
                     String.join("; ", objections));
         }
-        SighupHandler.install(() -> renew(source, keys));
-        EmbeddedTurnRelay relay = start(config, plan, keys);
+        AtomicReference<CredentialSnapshot> credentials = new AtomicReference<>(credentials(config, file));
+        ReloadHandler options = new ReloadHandler(
+                ReloadHandler.Program.RELAY,
+                file,
+                config.source(),
+                name -> !CREDENTIALS.contains(name),
+                changed -> replace(credentials, credentials(NodeOptions.read(changed, file, null), file)));
+        SighupHandler.install(() -> {
+            renew(source, keys);
+            options.reload();
+        });
+        EmbeddedTurnRelay relay = start(config, plan, keys, credentials::get);
         network.onPoll(now -> addresses.follow(relay, request(config, now), now, UnaryOperator.identity()));
         CountDownLatch stopped = new CountDownLatch(1);
         Programs.onStop(() -> {
@@ -191,21 +207,35 @@ public final class TurnMain {
                 address.host());
     }
 
-    private static EmbeddedTurnRelay start(NodeOptions config, RelayAddressPlan plan, SniKeyManager keys)
-            throws ConsoleException {
+    /** Returns the configured users and keys, and warns if they are exposed, guessable or missing. */
+    private static CredentialSnapshot credentials(NodeOptions config, Path file) {
         TurnConfig turn = config.turn();
-
-        CredentialSnapshot users = CredentialSnapshot.of(turn.users());
-        CredentialSnapshot credentials = new CredentialSnapshot(users.users(), turn.keys(), Map.of());
+        warnIfWorldReadable(file, turn);
+        config.source().secretWarnings().forEach(each -> log.warn("{}", each));
         if (turn.users().isEmpty() && turn.keys().isEmpty()) {
             log.warn("no client can use this relay: trestle.turn.users and trestle.turn.keys are empty");
         }
+        return new CredentialSnapshot(CredentialSnapshot.of(turn.users()).users(), turn.keys(), Map.of());
+    }
+
+    private static void replace(AtomicReference<CredentialSnapshot> credentials, CredentialSnapshot next) {
+        if (!next.equals(credentials.getAndSet(next))) {
+            log.info(
+                    "applied the changed credentials (users: {}, keys: {}); an allocation whose credentials were removed ends at its next request",
+                    next.users().size(),
+                    next.keys().size());
+        }
+    }
+
+    private static EmbeddedTurnRelay start(
+            NodeOptions config, RelayAddressPlan plan, SniKeyManager keys, Supplier<CredentialSnapshot> credentials)
+            throws ConsoleException {
         return Await.local(
                 EmbeddedTurnRelay.start(
                         plan,
                         new EmbeddedTurnRelay.Dependencies(
-                                turn.realmOrDefault(),
-                                () -> credentials,
+                                config.turn().realmOrDefault(),
+                                credentials,
                                 RevokedLogins.NONE,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ import org.trestle.operations.diagnostics.doctor.WitnessChecks;
 import org.trestle.operations.diagnostics.starvation.StarvationMonitor;
 import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
+import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.WitnessAlarms;
 import org.trestle.operations.status.StatusCommand;
@@ -74,8 +76,13 @@ final class WitnessWiring {
 
     private WitnessWiring() {}
 
-    /** Starts the witness, and returns its commands. */
-    static CommandDispatcher start(NodeOptions options, ReverseOrderCloser started, StartupWait startup)
+    /**
+     * Starts the witness, and returns its commands.
+     *
+     * @param onReload receives the task for a reload
+     */
+    static CommandDispatcher start(
+            NodeOptions options, ReverseOrderCloser started, StartupWait startup, Consumer<Runnable> onReload)
             throws StartException, IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
         started.add("data directory", DataDirectoryLock.acquire(config.data()));
@@ -96,12 +103,17 @@ final class WitnessWiring {
         started.add("starvation monitor", starvation);
         RestartMonitor restartMonitor = new RestartMonitor(cluster, cluster.timers());
         List<AlarmTracker.Source> alarms = alarms(options, cluster, starvation, restartMonitor);
+        OptionsCheck optionsCheck = options.check(cluster);
+        started.add(optionsCheck.name(), optionsCheck);
+        optionsCheck.start();
+        onReload.accept(options.reloadTask(optionsCheck));
         Doctor doctor = Doctor.ofWitness(List.of(
+                optionsCheck,
                 new WitnessChecks(alarms),
                 new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
         started.add("doctor", doctor);
-        ClusterCommands membership =
-                new ClusterCommands(cluster, cluster, files, XmppServiceToggle.NONE, restartMonitor, null);
+        ClusterCommands membership = new ClusterCommands(
+                cluster, cluster, files, XmppServiceToggle.NONE, restartMonitor, null, optionsCheck::warnAfterJoin);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
         RestartSlotCommands restarts = new RestartSlotCommands(

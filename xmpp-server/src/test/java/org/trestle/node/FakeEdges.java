@@ -136,7 +136,8 @@ final class FakeEdges implements EdgeAdminOperations {
                         List.of(new Activity(EdgeStatusReport.RelayState.UDP_CLIENTS, "198.51.100.7", 3, 9000)),
                         "",
                         List.of()),
-                List.of());
+                List.of(),
+                "");
         return new EdgeStatusSnapshot(
                 new LinkState(edge, true, age, PROFILE, null, roundTrip, Duration.ZERO, true, 2),
                 List.of(new Tunnel("xmpp1", true, true, age, roundTrip, 2, null)),

@@ -565,7 +565,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.commands(
                 ClusterCapability.DECLARATION,
                 ClusterCommands.definitions(),
-                new ClusterCommands(cluster, this, pkiFiles, this, restarts, null));
+                new ClusterCommands(cluster, this, pkiFiles, this, restarts, null, request -> {}));
         fakes.commands(
                 ClusterCapability.DECLARATION,
                 MachineCommands.definitions(),

@@ -32,6 +32,7 @@ import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.apiv1.ApiV1Operation;
 import org.trestle.feature.support.DeclaredHandlers;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.runtime.config.OptionScope;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.CommandLineClient;
@@ -210,6 +211,7 @@ final class ReferencePagesTest {
                 The letter case of flags and units does not matter. Enclose a value in double quotes if it contains a character such as `:`, `@`
                 or `#`. The same rules apply to included files and to the file of a standalone relay. Each option below is shown with its default.
                 """);
+        addScopes(page);
         Map<String, List<OptionReference.Item>> sections = OptionReference.read().stream()
                 .collect(Collectors.groupingBy(ReferencePagesTest::heading, LinkedHashMap::new, Collectors.toList()));
         sections.forEach((heading, items) -> {
@@ -224,6 +226,26 @@ final class ReferencePagesTest {
             }
         });
         page.verify();
+    }
+
+    private static void addScopes(GeneratedPage page) {
+        page.section("Options on which the nodes should agree").text("""
+                A join and [the doctor](doctor.md#options) compare these options, and print the lines that a node lacks. A section stands for all of its options that
+                are not listed in another place. A witness needs only the options in `cluster`.
+                """);
+        for (OptionScope scope : OptionScope.values()) {
+            String meaning = switch (scope) {
+                case PER_NODE -> "Not compared, because they describe one machine";
+                case UNUSED_BY_MEMBERS -> "Not compared, because they are initial values or belong to other programs";
+                case SET_ON_ALL -> "Set on all nodes or on none, with any value";
+                case EQUAL -> "The same value";
+                case EQUAL_CERTIFICATES -> "A file with the same certificates";
+                case EQUAL_SECRET -> "A file with the same secret";
+            };
+            page.paragraph(scope.declared().stream()
+                    .map(name -> "`" + name.substring("trestle.".length()) + "`")
+                    .collect(Collectors.joining(", ", "- **" + meaning + ":** ", "")));
+        }
     }
 
     /** Returns the name of the top-level section that contains an item. */

@@ -88,7 +88,7 @@ public final class EdgeInitializer {
             EdgeOptions options = EdgeOptions.load(file);
             for (Map.Entry<String, String> option : given.entrySet()) {
                 String name = "trestle." + OPTIONS.get(option.getKey());
-                if (!value(option).equals(options.given().get(name))) {
+                if (!value(option).equals(options.source().given().get(name))) {
                     throw new ConfigurationException(
                             file + " exists, so " + option.getKey() + " has no effect; set " + name + " in that file");
                 }

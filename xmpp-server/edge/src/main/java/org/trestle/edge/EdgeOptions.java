@@ -1,7 +1,6 @@
 package org.trestle.edge;
 
 import java.nio.file.Path;
-import java.util.Map;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.LimitOptions;
@@ -13,15 +12,20 @@ import org.trestle.runtime.relay.TurnOptions;
 /**
  * The validated configuration of an edge.
  *
- * @param given the options that the file sets, without secrets
+ * @param source all options
  */
-public record EdgeOptions(NodeConfig node, EdgeConfig edge, TurnConfig turn, Map<String, String> given) {
+public record EdgeOptions(NodeConfig node, EdgeConfig edge, TurnConfig turn, Options source) {
 
     /** Loads the configuration, with defaults for the options that the file omits. */
     public static EdgeOptions load(Path file) throws ConfigurationException {
         Options options = ConfigFile.read(file);
         LimitOptions.install(options);
+        return read(options);
+    }
+
+    /** Validates the options, without applying any. */
+    public static EdgeOptions read(Options options) throws ConfigurationException {
         return new EdgeOptions(
-                NodeConfig.read(options, null), EdgeConfig.read(options), TurnOptions.read(options), options.given());
+                NodeConfig.read(options, null), EdgeConfig.read(options), TurnOptions.read(options), options);
     }
 }

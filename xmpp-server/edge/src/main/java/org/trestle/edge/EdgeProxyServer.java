@@ -136,6 +136,13 @@ public final class EdgeProxyServer implements AutoCloseable {
         return edge;
     }
 
+    /** Sets what the last reload has left undone, which the nodes' doctor shows. It is empty if nothing is. */
+    public void reportReload(String warning) {
+        if (forwarder != null) {
+            forwarder.reportReload(warning);
+        }
+    }
+
     /** Moves the relay to the current addresses, and informs the nodes if clients must use another one. */
     private void followAddresses(EdgeConfig config, TurnConfig turn, RelayAddressTracker addresses, HostNetwork host) {
         RelayAddressPlanner.Request request = EdgeAddresses.relayRequest(config, turn, host);

@@ -80,6 +80,13 @@ public record ConnectorConfig(
         return config;
     }
 
+    /** Returns whether a reload leaves the former value of an option in use, at least for the open streams. */
+    public static boolean needsRestart(String option) {
+        return option.startsWith(PREFIX)
+                ? option.equals(PREFIX + "instance") || option.equals(PREFIX + "give-up-after")
+                : !option.equals("trestle.log.level");
+    }
+
     private static @Nullable String instance(Options options) throws ConfigurationException {
         String name = options.textOrNull(PREFIX + "instance");
         if (name != null && !LeaseRequest.isName(name)) {

@@ -93,7 +93,8 @@ final class ConnectionEventLogger {
         return true;
     }
 
-    EdgeStatusReport report(int connections, EdgeStatusReport.RelayState relay, List<String> logLines) {
+    EdgeStatusReport report(
+            int connections, EdgeStatusReport.RelayState relay, List<String> logLines, String reloadWarning) {
         Map<String, Long> counters = new TreeMap<>();
         outcomes.forEach((outcome, count) -> counters.put(label(outcome), count));
         for (ListenerConnectionLimiter.Event event : ListenerConnectionLimiter.Event.values()) {
@@ -101,7 +102,13 @@ final class ConnectionEventLogger {
         }
         counters.put("open", (long) connections);
         return new EdgeStatusReport(
-                arrivals.recent(), unpublished.recent(), tunnelRefusals.recent(), counters, relay, logLines);
+                arrivals.recent(),
+                unpublished.recent(),
+                tunnelRefusals.recent(),
+                counters,
+                relay,
+                logLines,
+                reloadWarning);
     }
 
     private static String label(Enum<?> event) {

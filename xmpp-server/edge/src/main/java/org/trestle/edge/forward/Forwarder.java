@@ -23,6 +23,7 @@ import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.EnumMetricCounters;
@@ -63,6 +64,7 @@ public final class Forwarder {
     private final Set<PublicPort> failing = EnumSet.noneOf(PublicPort.class);
     private boolean accepting;
     private boolean federating;
+    private volatile String reloadWarning = "";
 
     private Forwarder(ForwarderSettings settings, ClusterEnrollmentAuthorizer gate, EdgeTurnRelayOperations relay)
             throws SSLException {
@@ -94,13 +96,19 @@ public final class Forwarder {
                 request -> journal.report(
                         clients.connections(),
                         relay.state(),
-                        request.withLog() ? settings.logLines().get() : List.of()));
+                        request.withLog() ? settings.logLines().get() : List.of(),
+                        reloadWarning));
         ListenerConnectionLimiter tunnels = new ListenerConnectionLimiter(
                 MAX_PENDING_TUNNEL_CONNECTIONS,
                 MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS,
                 new EnumMetricCounters<>(ListenerConnectionLimiter.Event.class));
         this.tunnelPort =
                 listener(settings.tunnel(), channel -> TunnelConnectionClassifier.accept(channel, tunnels, forNodes));
+    }
+
+    /** Sets the {@link EdgeStatusReport#reloadWarning}. Thread-safe. */
+    public void reportReload(String warning) {
+        reloadWarning = warning;
     }
 
     /**

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param tunnelRefusals the most recent refused connections on the port for nodes, labelled with the cause
  * @param counters the totals since the edge started, by event
  * @param log the latest lines of the edge's log, if they were requested
+ * @param reloadWarning what the last reload of the edge's options has left undone; empty if nothing
  */
 public record EdgeStatusReport(
         List<Activity> arrivals,
@@ -21,7 +22,8 @@ public record EdgeStatusReport(
         List<Activity> tunnelRefusals,
         Map<String, Long> counters,
         RelayState relay,
-        List<String> log) {
+        List<String> log,
+        String reloadWarning) {
     public static final int MAX_LOG_LINES = 200;
 
     /**

@@ -12,6 +12,7 @@ import org.trestle.edge.protocol.EdgeStatusReport.RelayState;
 /** The encoding of an {@link EdgeStatusReport}. */
 final class EdgeStatusReportCodec {
     private static final int MAX_ELEMENTS = 100;
+    private static final int MAX_WARNING_LENGTH = 900;
 
     private EdgeStatusReportCodec() {}
 
@@ -33,6 +34,8 @@ final class EdgeStatusReportCodec {
             out.writeUTF(refusals.detail());
         });
         ControlMessageFieldCodec.list(out, report.log(), out::writeUTF);
+        String warning = report.reloadWarning();
+        out.writeUTF(warning.length() > MAX_WARNING_LENGTH ? warning.substring(0, MAX_WARNING_LENGTH) + "…" : warning);
     }
 
     static EdgeStatusReport read(DataInputStream in) throws IOException {
@@ -54,7 +57,9 @@ final class EdgeStatusReportCodec {
                                 MAX_ELEMENTS,
                                 () -> new RelayRefusals(activity(in), ControlMessageFieldCodec.text(in)))),
                 ControlMessageFieldCodec.list(
-                        in, EdgeStatusReport.MAX_LOG_LINES, () -> ControlMessageFieldCodec.text(in)));
+                        in, EdgeStatusReport.MAX_LOG_LINES, () -> ControlMessageFieldCodec.text(in)),
+                // The report of an earlier release ends here.
+                in.available() > 0 ? ControlMessageFieldCodec.text(in) : "");
     }
 
     private static void write(DataOutputStream out, Map<String, Long> counts) throws IOException {

@@ -83,7 +83,8 @@ final class ControlCodecTest {
                             List.of(ACTIVITY),
                             "expired",
                             List.of(new EdgeStatusReport.RelayRefusals(ACTIVITY, "why"))),
-                    List.of("a line"))),
+                    List.of("a line"),
+                    "a restart is pending")),
             new ControlMessage.Revoke());
 
     private static byte[] encode(ControlMessage message) {
@@ -124,6 +125,16 @@ final class ControlCodecTest {
         longer[3] += 3;
 
         assertEquals(heartbeat, decode(new byte[] {0, 0, 0, 2, 99, 1}, longer));
+    }
+
+    @Test
+    void theReportOfAnEarlierReleaseHasNoReloadWarning() {
+        ControlMessage status = new ControlMessage.Status(new EdgeStatusReport(
+                List.of(), List.of(), List.of(), Map.of(), EdgeStatusReport.RelayState.STOPPED, List.of(), ""));
+        byte[] shorter = Arrays.copyOf(encode(status), encode(status).length - 2);
+        shorter[3] -= 2;
+
+        assertEquals(status, decode(shorter));
     }
 
     @Test

@@ -1,7 +1,7 @@
 package org.trestle.operations.cluster;
 
-
 import java.util.List;
+import java.util.function.Consumer;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.keys.ClusterKey;
@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.bus.FrameMemoryBudget;
+import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.pki.PkiFileResolver;
@@ -34,7 +35,8 @@ public final class ClusterCapability {
                             parts.files(),
                             parts.xmpp(),
                             parts.blockedRestarts(),
-                            new NodeInvitationCreators(node)))
+                            new NodeInvitationCreators(node),
+                            parts.afterJoin()))
             .commands(
                     MachineCommands::definitions,
                     (node, parts) -> new MachineCommands(node.cluster(), parts.machines(), parts.ownAddress()))
@@ -148,5 +150,6 @@ public final class ClusterCapability {
             MachineRecovery machines,
             MachineCommands.OwnAddress ownAddress,
             ClusterCertificates certificates,
-            ClusterKey clusterKey) {}
+            ClusterKey clusterKey,
+            Consumer<ConsoleRequest> afterJoin) {}
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.address.IdnConverter;
@@ -83,22 +84,30 @@ public final class ClusterCommands implements Subsystem {
     private final XmppServiceToggle service;
     private final AlarmTracker.Source blockedRestarts;
     private final @Nullable NodeInvitationCreators creators;
+    private final Consumer<ConsoleRequest> afterJoin;
     private final MemberBuilds builds;
 
-    /** @param creators null on a witness, which has no accounts */
+    /**
+     * Creates the commands.
+     *
+     * @param creators null on a witness, which has no accounts
+     * @param afterJoin warns the operator about this node's options when it has become a member
+     */
     public ClusterCommands(
             Cluster cluster,
             Membership membership,
             PkiFileResolver files,
             XmppServiceToggle service,
             AlarmTracker.Source blockedRestarts,
-            @Nullable NodeInvitationCreators creators) {
+            @Nullable NodeInvitationCreators creators,
+            Consumer<ConsoleRequest> afterJoin) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;
         this.service = service;
         this.blockedRestarts = blockedRestarts;
         this.creators = creators;
+        this.afterJoin = afterJoin;
         this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
     }
 
@@ -266,6 +275,7 @@ public final class ClusterCommands implements Subsystem {
         }
         String invitation = token == null ? "" : token;
         Await.membership(request, steps -> membership.join(member, invitation, request.has(DROP_DATA), steps));
+        afterJoin.accept(request);
         List<String> lines = new ArrayList<>();
         long voters = cluster.status().voters();
         lines.add(
@@ -282,6 +292,7 @@ public final class ClusterCommands implements Subsystem {
             nodes.add(address(address, "form <address> <address>…"));
         }
         Await.membership(request, steps -> membership.form(nodes, steps));
+        afterJoin.accept(request);
         return Confirmation.of(
                 "this node is in a cluster of " + cluster.status().peers().size());
     }

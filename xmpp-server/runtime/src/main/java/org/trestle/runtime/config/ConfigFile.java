@@ -17,7 +17,7 @@ public final class ConfigFile {
         Config reference = reference();
         Config given = file == null ? ConfigFactory.empty() : HoconFile.parse(file);
         Options.refuseUnknown(given.root(), reference.root(), "");
-        return new Options(given.withFallback(reference), given);
+        return new Options(given, reference);
     }
 
     /** Loads the defaults from this class's own jar, ignoring other files of that name on the class path. */

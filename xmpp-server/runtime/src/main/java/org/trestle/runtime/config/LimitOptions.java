@@ -20,6 +20,15 @@ public final class LimitOptions {
 
     /** Validates the options, and applies them to the limits of this process. */
     public static void install(Options options) throws ConfigurationException {
+        LimitOverrides.install(read(options));
+    }
+
+    /** Validates the options without applying them. */
+    public static void check(Options options) throws ConfigurationException {
+        read(options);
+    }
+
+    private static LimitOverrides read(Options options) throws ConfigurationException {
         Map<String, RateLimit> rates = new HashMap<>();
         for (String id : options.namesIn(LimitOverrides.RATES_SECTION)) {
             if (!id.endsWith(LimitOverrides.REFILL_SUFFIX)) {
@@ -36,7 +45,7 @@ public final class LimitOptions {
                 budgets.put(id, amount(options, name));
             }
         }
-        LimitOverrides.install(new LimitOverrides(rates, budgets));
+        return new LimitOverrides(rates, budgets);
     }
 
     /** Rejects a budget with which a node could not work, such as a number where a size is expected. */

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -34,6 +35,9 @@ public final class Options {
     private static final Set<String> SECRETS =
             Set.of("trestle.turn.users", "trestle.turn.keys", "trestle.bridge.secret", "trestle.connector.secrets");
 
+    /** Some services put a webhook's credential into the host name. */
+    private static final String WEBHOOK_URL = "trestle.alarms.webhook.url";
+
     private static final Set<String> NAMED_SECRETS = Set.of("trestle.turn.users", "trestle.connector.secrets");
 
     /** Matches the user name and password of a URL. */
@@ -44,11 +48,53 @@ public final class Options {
 
     private final Config config;
     private final Config given;
+    private final Config defaults;
 
-    /** @param given the options that the file sets; {@code config} also contains the defaults */
-    Options(Config config, Config given) {
-        this.config = config;
+    /** @param given the options that the file sets */
+    Options(Config given, Config defaults) {
+        this.config = given.withFallback(defaults);
         this.given = given;
+        this.defaults = defaults;
+    }
+
+    /** Returns the sorted names of all options. */
+    public List<String> names() {
+        return names("trestle", defaults.getObject("trestle")).sorted().toList();
+    }
+
+    private static Stream<String> names(String name, ConfigValue value) {
+        return value instanceof ConfigObject section
+                ? section.entrySet().stream().flatMap(each -> names(name + "." + each.getKey(), each.getValue()))
+                : Stream.of(name);
+    }
+
+    /**
+     * Returns a value in a form that does not depend on its spelling: the items of a list, the only item of another value, or no
+     * item for null. It may contain a secret.
+     */
+    public List<String> canonical(String name) {
+        return CanonicalValue.of(value(name), value(defaults, name));
+    }
+
+    public boolean isDefault(String name) {
+        return canonical(name).equals(CanonicalValue.of(value(defaults, name), value(defaults, name)));
+    }
+
+    /** Returns the names of the options that have another value in {@code other}. */
+    public List<String> changedIn(Options other) {
+        return names().stream()
+                .filter(name -> !canonical(name).equals(other.canonical(name)))
+                .toList();
+    }
+
+    /** Returns a value as it can be written in a file, or nothing if it may contain a secret. */
+    public Optional<String> shown(String name) {
+        String text = value(name).render(ConfigRenderOptions.concise());
+        boolean isSecret = SECRETS.contains(name)
+                || name.equals(WEBHOOK_URL)
+                || URL_USER.matcher(text).find()
+                || URL_PATH.matcher(text).find();
+        return isSecret && !isDefault(name) ? Optional.empty() : Optional.of(text);
     }
 
     /** Returns the options that the file sets, as written. Secrets are hidden, and URLs are cut after the host. */
@@ -61,6 +107,10 @@ public final class Options {
                                 ? "(not shown)"
                                 : URL_PATH.matcher(render(option.getValue())).replaceAll("$1/…")));
         return redacted;
+    }
+
+    static boolean isSecret(String name) {
+        return SECRETS.contains(name);
     }
 
     /** Formats a value as it is written in the file, without the credentials of a URL. */
@@ -290,6 +340,10 @@ public final class Options {
     }
 
     private ConfigValue value(String name) {
+        return value(config, name);
+    }
+
+    private static ConfigValue value(Config config, String name) {
         ConfigValue value = config.root();
         for (String part : name.split("\\.", -1)) {
             value = java.util.Objects.requireNonNull(((ConfigObject) value).get(part), name);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.feature.edge.admin.EdgeStatusSnapshot.State;
 import org.trestle.feature.edge.admin.EdgeStatusSnapshot.Tunnel;
 import org.trestle.feature.edge.link.LinkFailure;
@@ -61,6 +62,15 @@ final class EdgeTunnelDiagnostics {
                                 "\"node status\" and \"xmpp cluster status\" show the reason; \"node undrain\" or \"xmpp enable\" makes a node serve"));
             }
             clock(edge).ifPresent(found::add);
+            EdgeStatusReport report = edge.report();
+            if (report != null && !report.reloadWarning().isEmpty()) {
+                found.add(new DiagnosticFinding(
+                        Layer.SERVICE,
+                        Set.of(),
+                        "the edge " + name + " reports: " + report.reloadWarning(),
+                        "read its log with \"edge log " + name + "\"; before a restart, run \"edge drain " + name
+                                + "\""));
+            }
             if (edge.link().up() && edge.report() == null) {
                 found.add(DiagnosticFinding.notVerified(
                         Layer.SERVICE,

@@ -49,6 +49,7 @@ final class EdgeFindingsTest {
 
     private @Nullable LinkFailure failure;
     private Duration clockOffset = Duration.ZERO;
+    private String reloadWarning = "";
     private String publicAddress = "203.0.113.5";
     private List<Integer> epochs = List.of(2);
     private List<Activity> arrivals = List.of(seen("https"), seen("client"));
@@ -84,7 +85,8 @@ final class EdgeFindingsTest {
                 List.of(),
                 Map.of(),
                 new RelayState(true, Map.of(), 0, 0, epochs, sightings, "", List.of()),
-                List.of());
+                List.of(),
+                reloadWarning);
     }
 
     private EdgeStatusSnapshot edge() {
@@ -118,6 +120,14 @@ final class EdgeFindingsTest {
         DiagnosticFinding first = first();
         assertTrue(first.description().contains(description), first.description());
         assertEquals(outcome, first.outcome());
+    }
+
+    @Test
+    void aPendingRestartIsAWarning() {
+        reloadWarning = "a restart of the edge is pending";
+
+        assertFirst(CheckOutcome.FAILED, "the edge dmz reports: a restart of the edge is pending");
+        assertEquals(Set.of(), first().stops());
     }
 
     @Test
