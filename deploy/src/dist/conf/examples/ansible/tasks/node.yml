@@ -48,7 +48,7 @@
       changed_when: false
 
 - name: Write the configuration
-  ansible.builtin.template: {src: trestle.conf.j2, dest: /etc/trestle/trestle.conf, group: trestle, mode: "0640"}
+  ansible.builtin.template: {src: trestle.conf.j2, dest: /etc/trestle/trestle.conf, group: trestle, mode: "0640", backup: true}
 
 - name: Start the node
   ansible.builtin.systemd: {name: trestle, state: started, enabled: true}

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -311,6 +312,16 @@ final class DialoguesTest {
                         </host></server-data>
                         """);
             case "alone" -> node.status = TestClusterStatuses.alone();
+            case "edits in connector.conf and bridge.conf" -> {
+                Files.writeString(
+                        data.resolve("connector.conf"),
+                        "trestle.connector { nodes = [\"lb:5223\"], program.controlled = [second.example.com] }\n",
+                        StandardOpenOption.APPEND);
+                Files.writeString(
+                        data.resolve("bridge.conf"), "trestle.bridge.media = mesh\n", StandardOpenOption.APPEND);
+                Files.copy(data.resolve("connector.conf"), data.resolve("remote.conf"));
+                Files.writeString(data.resolve("broken.conf"), "trestle.connector {\n");
+            }
             case "a passphrase in a file" -> Files.writeString(data.resolve("passphrase"), "correct horse\n");
             case "a file contacts.csv" ->
                 Files.writeString(data.resolve("contacts.csv"), "bob@example.com,carol@example.com\n");

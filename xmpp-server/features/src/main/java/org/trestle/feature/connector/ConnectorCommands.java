@@ -2,33 +2,34 @@ package org.trestle.feature.connector;
 
 import com.typesafe.config.ConfigUtil;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Gateway;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
-import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Placement;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.GeneratedConfigFile;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.ports.NodeListQuery;
-import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code connector init}, which writes the configuration of a connector. */
 public final class ConnectorCommands {
     private static final String FILE_NAME = "connector.conf";
+    private static final String SECRETS = "trestle.connector.secrets";
+    private static final String CONTROLLED = "trestle.connector.program.controlled";
     private static final String START = "start the connector with: systemctl enable --now trestle-connector";
 
     private final Cluster cluster;
@@ -65,38 +66,68 @@ public final class ConnectorCommands {
         for (String name : request.arguments()) {
             secrets.add(nameAndSecret(ComponentArguments.name(cluster.tables(), name)));
         }
-        AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
-        NodeListQuery.OptionValues values = nodes.optionValues(domain, site, file == null, request);
-        byte[] text =
-                ("# Written by \"trestle connector init\". The connector learns new nodes and certificates itself.\n"
-                                + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
-                                + "trestle.connector {\n"
-                                + "  domains = "
-                                + NodeListQuery.list(Stream.concat(Stream.of(domain), settings.domainNames().stream())
-                                        .distinct())
-                                + "\n"
-                                + "  secrets = " + NodeListQuery.list(secrets.stream()) + "\n"
-                                + "  nodes = " + values.componentNodes() + "\n"
-                                + "  client-nodes = " + values.clientNodes() + "\n"
-                                + values.sharedLines()
-                                + "}\n")
-                        .getBytes(StandardCharsets.UTF_8);
-        String written = "the configuration of the connector is in ";
-        if (file != null) {
-            file.write(text, 0, text.length);
-            return Confirmation.of(
-                    written + file.finish(),
-                    "install it on the program's host as /var/lib/trestle/connector.conf, readable only by the user trestle",
-                    START);
+        GeneratedConfigFile file = GeneratedConfigFile.open(request, data.resolve(FILE_NAME));
+        List<String> omitted = omitted(file, secrets);
+        NodeListQuery.OptionValues values = nodes.optionValues(domain, site, file.isLocal(), request);
+        GeneratedConfigFile.Written written = file.write(
+                "# Written by \"trestle connector init\", which keeps your edits. The connector learns new nodes and certificates itself.\n"
+                        + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
+                        + "trestle.connector {\n"
+                        + "  domains = "
+                        + NodeListQuery.list(Stream.concat(Stream.of(domain), settings.domainNames().stream())
+                                .distinct())
+                        + "\n"
+                        + "  secrets = " + NodeListQuery.list(secrets.stream()) + "\n"
+                        + "  nodes = " + values.componentNodes() + "\n"
+                        + "  client-nodes = " + values.clientNodes() + "\n"
+                        + values.sharedLines()
+                        + "}\n",
+                Set.of(SECRETS));
+        if (!omitted.isEmpty()) {
+            request.progress("WARNING: the file no longer admits " + String.join(", ", omitted)
+                    + "; to keep a call bridge or gateway, repeat this command with its name too");
         }
-        Path path = data.resolve(FILE_NAME);
-        boolean existed = Files.exists(path);
-        DurableFiles.write(path, text);
-        return Confirmation.of(
-                written + path,
-                existed
+        List<String> lines = new ArrayList<>(List.of("the configuration of the connector is in " + written.path()));
+        lines.addAll(written.notes());
+        if (!file.isLocal()) {
+            lines.add(
+                    "install it on the program's host as /var/lib/trestle/connector.conf, readable only by the user trestle");
+        }
+        lines.add(
+                file.existed()
                         ? "a running connector keeps its old configuration until: systemctl reload trestle-connector"
                         : START);
+        return new Confirmation(lines);
+    }
+
+    /** Returns the names that only the existing file admits. A connector would not start without one that it controls. */
+    private static List<String> omitted(GeneratedConfigFile file, List<String> secrets) throws ConsoleException {
+        List<String> names = names(secrets);
+        List<String> omitted = names(file.existing(SECRETS)).stream()
+                .filter(name -> !names.contains(name))
+                .toList();
+        for (String address : file.existing(CONTROLLED)) {
+            if (!ComponentAddresses.isFullAddress(address)) {
+                continue; // The connector reports that mistake.
+            }
+            String name =
+                    ComponentAddresses.presumedNameOf(address, each -> names.contains(each) || omitted.contains(each));
+            if (omitted.contains(name)) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "the existing file lists " + address + " in " + CONTROLLED + "; name " + name
+                                + " too, or remove it from that option. Nothing was changed");
+            }
+        }
+        return omitted;
+    }
+
+    /** An entry without a name could be a bare secret, so it is skipped. */
+    private static List<String> names(List<String> secrets) {
+        return secrets.stream()
+                .filter(entry -> entry.contains("="))
+                .map(entry -> entry.substring(0, entry.indexOf('=')))
+                .toList();
     }
 
     private String site(@Nullable String given, boolean onThisHost) throws ConsoleException {

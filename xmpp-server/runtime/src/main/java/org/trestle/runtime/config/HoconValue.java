@@ -148,8 +148,16 @@ public final class HoconValue {
                 : null;
     }
 
-    /** Refuses an include that the syntax check has missed. The library would itself load each kind that is not implemented here. */
-    private static final class RefusingIncluder
+    /** Refuses an include that the syntax check has missed. */
+    private static final class RefusingIncluder extends IgnoringIncluder {
+        @Override
+        public ConfigObject include(ConfigIncludeContext context, String name) {
+            throw new ConfigException.Generic("includes are not allowed");
+        }
+    }
+
+    /** Treats every include as empty. The library would itself load each kind that is not implemented here. */
+    static class IgnoringIncluder
             implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
         @Override
         public ConfigIncluder withFallback(ConfigIncluder fallback) {
@@ -158,7 +166,7 @@ public final class HoconValue {
 
         @Override
         public ConfigObject include(ConfigIncludeContext context, String name) {
-            throw new ConfigException.Generic("includes are not allowed");
+            return ConfigFactory.empty().root();
         }
 
         @Override

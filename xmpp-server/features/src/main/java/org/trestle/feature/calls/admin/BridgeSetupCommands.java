@@ -1,21 +1,18 @@
 package org.trestle.feature.calls.admin;
 
-import com.typesafe.config.ConfigException;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.base.address.ComponentAddresses;
-import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.feature.calls.live.AvailableCallBridge;
@@ -26,17 +23,18 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
+import org.trestle.runtime.console.GeneratedConfigFile;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.ports.NodeListQuery;
-import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code bridge} commands, which configure the packaged call bridge and show the bridges that host spaces. */
 public final class BridgeSetupCommands implements Subsystem {
     private static final String FILE_NAME = "bridge.conf";
+    private static final String DOMAIN = "trestle.bridge.domain";
     private static final String SETUP =
             "run \"bridge init\", then start the bridge with: systemctl enable --now trestle-bridge";
 
@@ -179,7 +177,8 @@ public final class BridgeSetupCommands implements Subsystem {
                 && !services.cluster().sites().siteOf(services.cluster().self()).isEmpty()) {
             request.progress("the bridge gets no site label; repeat this command with --site to give it one");
         }
-        AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
+        GeneratedConfigFile file =
+                GeneratedConfigFile.open(request, parts.data().resolve(FILE_NAME));
         CallBridge bridge = parts.callBridges()
                 .find(ComponentArguments.name(services.cluster().tables(), name));
         if (bridge == null) {
@@ -188,23 +187,23 @@ public final class BridgeSetupCommands implements Subsystem {
                     parts.callBridges().add(ComponentArguments.newName(services.cluster(), settings, name)));
         }
         String address = ComponentAddresses.of(bridge.name(), domain);
-        byte[] text = configuration(
+        GeneratedConfigFile.Written written = file.write(
+                configuration(
                         bridge,
                         address,
                         settings.serverOf(address),
                         site,
-                        parts.nodes().optionValues(domain, site, file == null, request))
-                .getBytes(StandardCharsets.UTF_8);
-        String written = "the configuration of the call bridge " + address + " is in ";
-        if (file != null) {
-            file.write(text, 0, text.length);
-            return Confirmation.of(
-                    written + file.finish(),
+                        parts.nodes().optionValues(domain, site, file.isLocal(), request)),
+                Set.of(DOMAIN, "trestle.bridge.secret"));
+        List<String> lines = new ArrayList<>(
+                List.of("the configuration of the call bridge " + address + " is in " + written.path()));
+        lines.addAll(written.notes());
+        if (!file.isLocal()) {
+            lines.add(
                     "install it on the bridge's host as /var/lib/trestle/bridge.conf, readable only by the user trestle");
+            return new Confirmation(lines);
         }
-        Path path = parts.data().resolve(FILE_NAME);
-        String earlier = configuredDomain(path);
-        DurableFiles.write(path, text);
+        String earlier = file.existing(DOMAIN).stream().findFirst().orElse(null);
         String earlierName = earlier == null
                 ? null
                 : GatewayStore.componentAt(services.cluster().tables(), earlier);
@@ -212,16 +211,16 @@ public final class BridgeSetupCommands implements Subsystem {
             request.progress("this host's bridge was named " + earlier + "; after the restart, remove that name with "
                     + "\"xmpp callbridge del " + earlierName + "\"");
         }
-        return Confirmation.of(
-                written + path,
+        lines.add(
                 earlier == null
                         ? "start the bridge with: systemctl enable --now trestle-bridge"
                         : "a running bridge keeps its old configuration until: systemctl restart trestle-bridge");
+        return new Confirmation(lines);
     }
 
     private static String configuration(
             CallBridge bridge, String address, String server, String site, NodeListQuery.OptionValues nodes) {
-        return "# Written by \"trestle bridge init\". The bridge learns new nodes and certificates itself.\n"
+        return "# Written by \"trestle bridge init\", which keeps your edits. The bridge learns new nodes and certificates itself.\n"
                 + (site.isEmpty() ? "" : "trestle.site = " + ConfigUtil.quoteString(site) + "\n")
                 + "trestle.bridge {\n"
                 + "  domain = " + ConfigUtil.quoteString(address) + "\n"
@@ -232,15 +231,6 @@ public final class BridgeSetupCommands implements Subsystem {
                 + "  nodes = " + nodes.componentNodes() + "\n"
                 + nodes.sharedLines()
                 + "}\n";
-    }
-
-    /** Returns the domain in an existing configuration of the bridge, or null if there is no usable one. */
-    private static @Nullable String configuredDomain(Path path) {
-        try {
-            return ConfigFactory.parseFile(path.toFile()).getString("trestle.bridge.domain");
-        } catch (ConfigException missing) {
-            return null;
-        }
     }
 
     /**
