@@ -115,6 +115,7 @@ final class AdminInterfaceWiring {
                 services.tickets,
                 runtime.metrics,
                 monitoring.scraper,
+                cluster,
                 cluster::serving,
                 () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
                 () -> cluster.status().clustered(),

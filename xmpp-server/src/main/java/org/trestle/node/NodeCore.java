@@ -49,6 +49,7 @@ import org.trestle.operations.store.StoreCommands;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.DestructiveOperationLock;
+import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.pki.CertificateValidator;
@@ -120,6 +121,7 @@ final class NodeCore {
                 hooks);
         hooks.parts().provide(TurnAdminOperations.class, services.turn);
         hooks.setUserNames(new UserNameArguments(runtime.settings::domain, access.accounts::exists));
+        hooks.setStateGuard(new StateReadGuard(cluster));
         remote = new AdminInterfaceWiring(options, runtime, access, services, monitoring, context);
 
         started.add("the lock for destructive operations", cluster.onServing(serving -> {

@@ -19,6 +19,7 @@ import org.trestle.base.budget.HeapPlan;
 import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.PrincipalClass;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.operations.web.UnknownStateRoute;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.xmpp.feature.DeclaredHandler;
 
@@ -190,7 +191,9 @@ final class LimitsPage {
         }
         assertEquals(
                 List.of(),
-                routes.stream().filter(route -> !paths.containsKey(route)).toList(),
+                routes.stream()
+                        .filter(route -> !paths.containsKey(route) && !(route instanceof UnknownStateRoute))
+                        .toList(),
                 "add a path of each route to PATHS");
         paths.forEach((route, served) ->
                 targets.put(cells("HTTP " + String.join(", ", served), route.policy()), Set.of()));

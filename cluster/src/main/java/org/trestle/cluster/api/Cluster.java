@@ -121,6 +121,37 @@ public interface Cluster {
     boolean serving();
 
     /**
+     * Returns whether the tables and the directory hold the cluster's state, however outdated. Otherwise they are unknown,
+     * and no reader may take them for empty. A starting node loads its disk before anything can read it, so this is false only
+     * while the node waits for its cluster, joins or leaves one, or cannot tell from its disk that anything was committed.
+     */
+    default boolean isLoaded() {
+        return !isForming();
+    }
+
+    /**
+     * Returns whether this node has served in its present cluster since it started. Until then, its state may be of any
+     * age, so it must neither judge a client's credentials nor pass that state on.
+     */
+    default boolean hasServed() {
+        return !isForming();
+    }
+
+    /**
+     * Completes with everything that this node's disk holds, for a backup. It needs no quorum, but fails with
+     * {@link ClusterUnavailableException} if the disk does not hold the cluster's state.
+     */
+    default CompletionStage<StateOnDisk> stateOnDisk() {
+        return CompletableFuture.completedFuture(StateOnDisk.of(tables().image()));
+    }
+
+    /** Completes with the end of this node's log. It needs no quorum. */
+    default CompletionStage<LogEnd> logEnd() {
+        ClusterStatus status = status();
+        return CompletableFuture.completedFuture(new LogEnd(status.term(), status.commitIndex()));
+    }
+
+    /**
      * Returns whether this node still has to create or join the cluster of its configured peers. Until then it lacks the
      * cluster's accounts and keys, and must not judge credentials. This ends when the node {@linkplain #onServing serves}.
      */

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.loop.WatchedThread;
 import org.trestle.cluster.api.FlushTimes;
@@ -42,6 +43,24 @@ public interface ReplicatedLog {
 
     /** Completes with a locally applied index that covers everything committed anywhere before the call. */
     CompletionStage<Long> barrier();
+
+    /**
+     * Applies the snapshot and the entries that this node knows to be committed, and completes afterwards. It needs no quorum.
+     * After a power failure, that knowledge may lack the entries that the kernel's write-back delay covers.
+     */
+    default CompletionStage<Void> load() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Applies the rest of this node's log, committed or not, to a copy of the state, and completes with that copy. It needs no
+     * quorum, and changes neither the log nor the real state.
+     *
+     * @param copyState copies the state; no command is applied meanwhile
+     */
+    default <M extends StateMachine> CompletionStage<M> applyWholeLog(Supplier<M> copyState) {
+        return CompletableFuture.completedFuture(copyState.get());
+    }
 
     LogStatus status();
 

@@ -44,6 +44,7 @@ final class LeaveProcedure {
     private static final Set<String> RUNNING_CALLS = Set.of("calls", "call-events", "call-event-spaces");
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+    private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(50);
     private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(15);
 
@@ -159,8 +160,7 @@ final class LeaveProcedure {
 
     /**
      * Recovers the state by applying every entry of the local log, committed or not. A node without quorum normally
-     * applies only entries that it knows to be committed. After a restart it does not know the commit index, so it
-     * would apply almost none.
+     * applies only entries that it knows to be committed, but the cluster may have acknowledged more.
      */
     private CompletionStage<Void> salvage(Consumer<String> progress) {
         progress.accept("reading all data on this node's disk");
@@ -232,7 +232,7 @@ final class LeaveProcedure {
     private CompletionStage<Void> startAlone(Consumer<String> progress) {
         return new MembershipStepRunner(host.files(), crashes, progress)
                 .then("leave: open", "starting as a stand-alone node", () -> {
-                    host.refuseClients(TakeoverProcedure.isTakeover(journal.read()));
+                    host.refuseClients(true); // Clients and cleaners would take the new log's empty tables for a fact.
                     return host.start(ReplicatedLogFactory.Start.BOOTSTRAP);
                 })
                 .end()
@@ -262,10 +262,8 @@ final class LeaveProcedure {
                 .then(
                         "leave: serve",
                         "",
-                        () -> TakeoverProcedure.isTakeover(journal.read())
-                                ? MembershipStepRunner.poll(
-                                        host.timers(), RETRY_DELAY, SERVING_TIMEOUT, host::hasValidLease)
-                                : host.awaitServing(SERVING_TIMEOUT, progress))
+                        () -> MembershipStepRunner.poll(
+                                host.timers(), LEASE_POLL_INTERVAL, SERVING_TIMEOUT, host::hasValidLease))
                 .then("leave: unload", "", () -> copy.restore(host.tables()))
                 .work("leave: clean", "", () -> {
                     DurableFiles.deleteTree(directories.left);
@@ -273,12 +271,13 @@ final class LeaveProcedure {
                     copy.clear();
                 })
                 .work("leave: done", "this node left the cluster and runs alone", () -> {
+                    host.refuseClients(false); // The copy is gone, so no repetition can overwrite a new change.
                     journal.clear();
-                    host.refuseClients(false);
                     host.notice(null);
                     LOG.info("left the cluster; stand-alone as node={}", host.self());
                 })
-                .end();
+                .end()
+                .thenCompose(imported -> host.awaitServing(SERVING_TIMEOUT, progress));
     }
 
     private static CompletionStage<Void> nothing() {

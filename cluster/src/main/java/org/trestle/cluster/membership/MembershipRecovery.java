@@ -38,9 +38,12 @@ public final class MembershipRecovery {
         return afterLeave(directories, journal, unfinished, timers, random);
     }
 
-    /** Returns whether a takeover was interrupted before it had imported all tables into the new cluster. */
-    public static boolean isTakingOver(Path data) throws IOException {
-        return TakeoverProcedure.isTakeover(new MembershipJournal(data).read());
+    /** Returns whether this node has left its cluster, but has not imported all tables into its new log yet. */
+    public static boolean isImportingTables(Path data) throws IOException {
+        MembershipJournal.Entry unfinished = new MembershipJournal(data).read();
+        return unfinished != null
+                && LeaveProcedure.isLeaving(unfinished)
+                && !unfinished.done().equals(LeaveProcedure.BEGUN);
     }
 
     /** Returns whether an operator has made this node leave a cluster, and it has not joined one since. */

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
@@ -46,10 +45,6 @@ final class TakeoverProcedure {
         this.crashes = crashes;
         this.journal = new MembershipJournal(host.data());
         this.directories = new ClusterDataDirectorySwitcher(host.data());
-    }
-
-    static boolean isTakeover(MembershipJournal.@Nullable Entry entry) {
-        return entry != null && entry.facts().containsKey(SITE);
     }
 
     /**

@@ -34,6 +34,7 @@ import org.trestle.cluster.api.FlushTimes;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.LogEnd;
 import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeBus;
@@ -42,6 +43,7 @@ import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.clock.ClockFile;
 import org.trestle.cluster.clock.ClockSynchronizer;
@@ -72,6 +74,9 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
 
     /** How long opening a stand-alone node waits for it to serve. */
     private static final Duration STANDALONE_START_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long opening a node waits for the state on its disk. */
+    private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(1);
 
     /** The interval at which a node that is not serving checks whether it is still a member. */
     private static final Duration MEMBERSHIP_CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -120,7 +125,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     /**
-     * Opens the node in its data directory. A new node becomes stand-alone, which is a cluster of one. A node that
+     * Opens the node in its data directory, and loads the state that it finds there. A new node becomes stand-alone, which is a cluster of one. A node that
      * stopped while joining or leaving either continues or rolls back, and logs which. Fails with a
      * {@link LogException} that names the problem.
      *
@@ -169,7 +174,8 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         ClusterNode node = new ClusterNode(host.components(), host, files, timers, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)
-                .thenCompose(open -> node.begin());
+                .thenCompose(open -> node.awaitLoaded())
+                .thenCompose(loaded -> node.begin());
         return opened.exceptionallyCompose(failure -> node.close()
                 .handle((done, second) -> failure)
                 .thenCompose(cause -> CompletableFuture.failedFuture(asLogException(cause))));
@@ -188,11 +194,26 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private ReplicatedLogFactory.Start prepare() {
         try {
             host.restoreListedAddress();
-            host.refuseClients(MembershipRecovery.isTakingOver(host.data()));
+            host.refuseClients(MembershipRecovery.isImportingTables(host.data()));
             return MembershipRecovery.prepare(components.settings().data(), components.timers(), host.random());
         } catch (IOException unusable) {
             throw new java.io.UncheckedIOException(unusable);
         }
+    }
+
+    /** Keeps the readers from seeing a part of the state. If that takes long, they start, and respect {@link #isLoaded}. */
+    private CompletionStage<Void> awaitLoaded() {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        Timers.Timer timeout = components.timers().after(LOAD_TIMEOUT, () -> ended.complete(null));
+        host.whenLoaded().whenComplete((loaded, failure) -> {
+            timeout.cancel();
+            if (failure == null) {
+                ended.complete(null);
+            } else {
+                ended.completeExceptionally(failure);
+            }
+        });
+        return ended.thenRunAsync(() -> {}, files);
     }
 
     private List<NodeId> voters() {
@@ -367,6 +388,26 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     public boolean serving() {
         // The event loop that notifies the listeners may be the stuck thread.
         return components.serving().serving() && !host.isOutForStuckThread();
+    }
+
+    @Override
+    public boolean isLoaded() {
+        return host.isLoaded();
+    }
+
+    @Override
+    public boolean hasServed() {
+        return host.hasServed();
+    }
+
+    @Override
+    public CompletionStage<StateOnDisk> stateOnDisk() {
+        return serving() ? Cluster.super.stateOnDisk() : host.stateOnDisk();
+    }
+
+    @Override
+    public CompletionStage<LogEnd> logEnd() {
+        return host.log().lastEntry().thenApply(last -> new LogEnd(last.term(), last.index()));
     }
 
     @Override

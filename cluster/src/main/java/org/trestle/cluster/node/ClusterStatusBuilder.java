@@ -71,7 +71,9 @@ final class ClusterStatusBuilder {
                 log.commitIndex(),
                 peers,
                 notice != null || localMember.problem().isEmpty() ? notice : localMember.problem(),
-                components.state().use(),
+                localMember.isMemberState(components.state())
+                        ? components.state().use()
+                        : null,
                 fork(localMember.log().divergences(), peers, self),
                 localMember.clones(),
                 localMember.brokenLinks().brokenLinks(),

@@ -46,6 +46,7 @@ import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.pki.RenewableIdentity;
+import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.MemberStatusListener;
 import org.trestle.cluster.state.StateHeapEstimator;
@@ -87,7 +88,9 @@ final class LocalClusterMember {
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile List<LogStatus.Member> configuration = List.of();
+    private final CompletableFuture<Void> loaded;
     private volatile boolean closed;
+    private volatile boolean hasServed;
     private List<AdmissionProtocol.Member> known = List.of();
 
     /** The feature level in the member list file. Unlike that of the state, it is known before the log is replayed. */
@@ -192,6 +195,7 @@ final class LocalClusterMember {
         guard.start(log);
         locator = new MemberLocator(addressBook, transport.control(), log, liveness, this::contact, this::refresh);
         subscriptions.add(liveness.onServing(now -> {
+            hasServed |= now;
             Liveness.Fence fence = liveness.fence();
             guard.serving(now, fence == null ? Duration.ZERO : fence.silence());
             refresh();
@@ -232,6 +236,25 @@ final class LocalClusterMember {
         }));
         refresh();
         trackDivergence(log.status());
+        loaded = log.load().toCompletableFuture();
+    }
+
+    /** Completes when the state has all that this node's disk knows to be committed. */
+    CompletionStage<Void> whenLoaded() {
+        return loaded;
+    }
+
+    /** Returns whether this member has had a quorum since it was opened. */
+    boolean hasServed() {
+        return hasServed;
+    }
+
+    /**
+     * Returns whether {@code state} is one that the cluster has had during this node's membership. A node announces itself
+     * after it has caught up, so a state without its record is only the beginning of the log.
+     */
+    boolean isMemberState(ClusterState state) {
+        return hasServed || (loaded.isDone() && state.member(identity.node()) != null);
     }
 
     private AdmissionProtocol.Member contact() {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
@@ -35,6 +36,8 @@ import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StateOnDisk;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.LogStatus;
@@ -66,6 +69,7 @@ import org.trestle.cluster.transport.TlsCredential;
  */
 final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, CertificateRenewer.IdentityHolder {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    private static final int HEAP_DIVISOR_FOR_UNAPPLIED_WRITES = 8;
 
     private final ClusterNodeDependencies components;
     private final MembershipRequestHandler requests;
@@ -77,6 +81,7 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
     private volatile Runnable beforeJoining = () -> {};
     private volatile @Nullable LocalClusterMember currentMember;
     private volatile @Nullable NodeId last;
+    private volatile boolean isImporting;
     private volatile @Nullable String notice;
     private volatile @Nullable LogSalvager salvage;
     private volatile @Nullable NodeAddress listedAddress;
@@ -168,7 +173,50 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
 
     @Override
     public void refuseClients(boolean on) {
+        isImporting = on;
         components.serving().refuse(on);
+    }
+
+    CompletionStage<Void> whenLoaded() {
+        return whileMember(LocalClusterMember::whenLoaded);
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#isLoaded}. */
+    boolean isLoaded() {
+        return holdsClusterState(components.state());
+    }
+
+    private boolean holdsClusterState(ClusterState state) {
+        LocalClusterMember now = currentMember;
+        // A node that waits for its peers may have been a stand-alone server, whose data the operator must be able to
+        // save.
+        return now != null
+                && !isImporting
+                && now.isMemberState(state)
+                && (!gate.isForming()
+                        || state.tableNames().stream().anyMatch(table -> TableCatalog.CORE.kindOf(table) == null));
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#hasServed}. */
+    boolean hasServed() {
+        LocalClusterMember now = currentMember;
+        return now != null && now.hasServed() && !isImporting && !gate.isForming();
+    }
+
+    /** See {@link org.trestle.cluster.api.Cluster#stateOnDisk}. */
+    CompletionStage<StateOnDisk> stateOnDisk() {
+        StoreWriteCollector writes =
+                new StoreWriteCollector(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR_FOR_UNAPPLIED_WRITES);
+        return whenLoaded()
+                .thenCompose(
+                        loaded -> log().applyWholeLog(() -> components.state().copy(writes)))
+                .thenApply(state -> {
+                    if (!holdsClusterState(state)) {
+                        throw new CompletionException(new ClusterUnavailableException(
+                                "this node has no quorum, and its disk does not hold the data of its cluster yet"));
+                    }
+                    return writes.with(state.tablesImage(components.settings().tables()));
+                });
     }
 
     @Override

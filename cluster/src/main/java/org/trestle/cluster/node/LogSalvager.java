@@ -20,9 +20,8 @@ import org.trestle.cluster.membership.ClusterDataDirectorySwitcher;
 /**
  * Rebuilds the replicated state from the local Raft log of a node that can no longer reach its cluster.
  *
- * <p>Every entry in the log is applied, whether or not it is known to be committed. Without this, a node that starts
- * without quorum would have only its last snapshot, and a node that lost quorum could miss writes that were already
- * acknowledged. The recovery uses a copy of the log and no network, so it does not affect other nodes that are still
+ * <p>Every entry in the log is applied, whether or not it is known to be committed. Without this, a node that lost quorum
+ * could miss writes that were already acknowledged. The recovery uses a copy of the log and no network, so it does not affect other nodes that are still
  * running.
  */
 final class LogSalvager {

@@ -4,10 +4,12 @@ import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.impl.RaftServiceManager;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,7 @@ final class ApplyThrottle extends RaftServiceManager {
     private final RaftContext raft;
     private final Consumer<Indexed<? extends RaftLogEntry>> onEntry;
     private final Field enqueued;
+    private final Method install;
     private final Map<Long, CompletableFuture<Object>> awaited = new HashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
     private volatile boolean behind;
@@ -48,6 +51,8 @@ final class ApplyThrottle extends RaftServiceManager {
         this.onEntry = onEntry;
         enqueued = field(RaftServiceManager.class, "lastEnqueued");
         enqueuedIndex = enqueued.getLong(this);
+        install = RaftServiceManager.class.getDeclaredMethod("install", Snapshot.class);
+        install.setAccessible(true);
     }
 
     /**
@@ -94,6 +99,28 @@ final class ApplyThrottle extends RaftServiceManager {
         CompletableFuture<Object> answer = awaited.computeIfAbsent(index, each -> new CompletableFuture<>());
         applyAll(index);
         return (CompletableFuture<T>) answer;
+    }
+
+    /** Applies the committed entries up to {@code index}, and completes afterwards, whatever their results are. */
+    CompletableFuture<Void> applyThrough(long index) {
+        if (index > enqueuedIndex) {
+            return apply(index).handle((result, rejected) -> null);
+        }
+        // An enqueued entry passes the Raft thread and then the apply thread, each in order.
+        return CompletableFuture.runAsync(() -> {}, raft.getThreadContext()).thenRunAsync(() -> {}, executor());
+    }
+
+    /** Replaces the state with the current snapshot. No later entry may have been committed. */
+    CompletableFuture<Void> installSnapshot() {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        install.invoke(this, raft.getSnapshotStore().getCurrentSnapshot());
+                    } catch (ReflectiveOperationException failure) {
+                        throw new IllegalStateException("cannot install the snapshot", failure);
+                    }
+                },
+                executor());
     }
 
     /** Returns whether committed entries are waiting for the state machine. */

@@ -33,6 +33,7 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -81,6 +82,7 @@ final class AtomixLog implements ReplicatedLog {
     private final ConfigurationHandler configurations;
     private final CandidateTimer candidateTimer;
     private final HistoryGuard history;
+    private final LocalLogLoader loader;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
     private final BlockedLeaderHandler blockedLeader;
@@ -172,6 +174,7 @@ final class AtomixLog implements ReplicatedLog {
                 settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         history = new HistoryGuard(raft, settings, guards, backoff, this::changed);
+        loader = new LocalLogLoader(raft, guards, history, replica);
         readers = new AtomixLogReaderRegistry(raft);
         configurations = new ConfigurationHandler(raft, guards, readers);
         candidateTimer = new CandidateTimer(raft, link, maintenance.election());
@@ -522,6 +525,16 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public CompletionStage<Long> barrier() {
         return batcher.submit(CommandBatch.Kind.BARRIER, new byte[0]).thenApply(applied -> replica.position());
+    }
+
+    @Override
+    public CompletionStage<Void> load() {
+        return loader.load();
+    }
+
+    @Override
+    public <M extends StateMachine> CompletionStage<M> applyWholeLog(Supplier<M> copyState) {
+        return loader.applyWholeLog(copyState);
     }
 
     @Override

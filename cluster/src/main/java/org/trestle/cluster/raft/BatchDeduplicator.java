@@ -36,6 +36,10 @@ final class BatchDeduplicator {
         nodes.put(batch.node(), new Seen(batch.session(), batch.last(), results));
     }
 
+    void copyFrom(BatchDeduplicator other) {
+        nodes.putAll(other.nodes);
+    }
+
     /** Forgets a node that was removed permanently. */
     void forget(long node) {
         nodes.remove(node);

@@ -65,6 +65,21 @@ final class DeduplicatingStateMachine {
         return position;
     }
 
+    /** Returns the Raft index of the last entry with commands that has been applied. */
+    long raftIndex() {
+        return raftIndex;
+    }
+
+    /** Returns an independent instance at the same position, which applies further entries to a copy of the state. */
+    DeduplicatingStateMachine copyFor(StateMachine copyOfState) {
+        DeduplicatingStateMachine copy =
+                new DeduplicatingStateMachine(copyOfState, new AppliedIndex(), why -> {}, () -> {});
+        copy.dedup.copyFrom(dedup);
+        copy.position = position;
+        copy.raftIndex = raftIndex;
+        return copy;
+    }
+
     /** Returns whether the node was removed, in which case its ID may not join again. Thread-safe. */
     boolean retired(NodeId node) {
         return retired.contains(MemberIds.number(node));

@@ -263,7 +263,6 @@ final class HistoryGuard {
                             + "from snapshots; the two no longer work together, and \"xmpp cluster status\" shows "
                             + "both histories",
                     node);
-            applyCommittedEntries();
             onChange.run();
         } else if (fork == null && forks.remove(node) != null) {
             LOG.info("node={} has the same history as this node again", node);
@@ -310,13 +309,10 @@ final class HistoryGuard {
                 && !CommittedHistory.areDifferent(timestamp(entry), end.lastAt());
     }
 
-    /** No leader will send this node its commit index, but an operator must be able to inspect and back up its state. */
-    private void applyCommittedEntries() {
+    /** Returns the index of the last entry that this node has recorded as committed, or 0 if its log lacks that entry. */
+    long lastCommittedInLog() {
         Span end = file.latest();
-        if (end != null && end.last() > raft.getCommitIndex() && raft.getLeader() == null && logHas(end)) {
-            raft.setCommitIndex(end.last());
-            raft.getServiceManager().applyAll(end.last());
-        }
+        return end != null && logHas(end) ? end.last() : 0;
     }
 
     private boolean isMember(MemberId member) {

@@ -371,6 +371,17 @@ public final class ClusterState implements StateMachine {
         }
     }
 
+    /** Returns an independent state with the same content and no listeners, whose further records go to {@code sink}. */
+    public ClusterState copy(CommittedStoreWriteSink sink) {
+        ClusterState copy = new ClusterState(heap);
+        synchronized (applying) {
+            copy.replace(
+                    appliedIndex, new Snapshot(tables.tables(), sessions.image().get(), nodes.content()));
+        }
+        copy.recordSink(sink);
+        return copy;
+    }
+
     /**
      * Clears the state and notifies listeners of the differences. Call only after one log has been discarded and before
      * the next is opened.

@@ -2,9 +2,11 @@ package org.trestle.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,7 +51,7 @@ final class SurvivorIT {
         LoopbackCluster.await(two.close());
         LoopbackCluster.await(three.close());
         three = nodes.open(nodes.settings(data.resolve("n3"), 3));
-        assertNull(three.tables().get("users", "carol"), "without a quorum, no entry is known to be committed");
+        assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
         AtomicInteger silenced = new AtomicInteger();
         Exception refusal = LoopbackCluster.failure(three.evacuate(false, () -> silence(silenced), progress -> {}));
         assertTrue(
@@ -61,6 +63,36 @@ final class SurvivorIT {
         assertTrue(three.serving());
         assertFalse(three.status().clustered());
         assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
+    }
+
+    @Test
+    void aRestartedNodeIsLoadedButDoesNotServe() throws Exception {
+        long applied = three.fingerprint().index();
+        restartThreeAlone(() -> {});
+        assertTrue(three.isLoaded());
+        assertFalse(three.hasServed() || three.serving());
+        assertTrue(three.fingerprint().index() >= applied);
+    }
+
+    @Test
+    void theStateOnDiskIncludesTheEntriesThatAreNotKnownToBeCommitted() throws Exception {
+        restartThreeAlone(() -> Files.delete(data.resolve("n3/cluster/log/history")));
+        assertFalse(three.isLoaded());
+        assertNotNull(LoopbackCluster.await(three.stateOnDisk()).tables().get("users", "carol"));
+        assertNull(three.tables().get("users", "carol"), "a later leader may still replace those entries");
+
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        nodes.until(() -> three.serving() ? "" : three.status().toString());
+        assertTrue(three.isLoaded() && three.hasServed());
+        assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
+    }
+
+    private void restartThreeAlone(AutoCloseable whileStopped) throws Exception {
+        LoopbackCluster.await(three.close());
+        LoopbackCluster.await(one.close());
+        LoopbackCluster.await(two.close());
+        whileStopped.close();
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
     }
 
     @Test

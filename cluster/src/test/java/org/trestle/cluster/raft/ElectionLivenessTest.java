@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,8 +25,8 @@ import org.trestle.cluster.sim.SimNetwork.Fate;
 /** A node that has just started becomes a voter, and is elected if no other node has a complete log. */
 @ExtendWith(LogCrashTest.InSimulatedTime.class)
 final class ElectionLivenessTest {
-    /** Returns a stopped cluster whose second node lacks the last entries. */
-    private static LogCrashScenario stoppedCluster(Path directory) {
+    /** Returns a stopped cluster whose second node lacks the last entries. A power failure has lost the records of the commits. */
+    private static LogCrashScenario stoppedCluster(Path directory) throws IOException {
         LogCrashScenario scenario = new LogCrashScenario(directory);
         EngineCluster cluster = scenario.cluster;
         cluster.form();
@@ -32,11 +34,14 @@ final class ElectionLivenessTest {
         cluster.kill(cluster.nodes.get(2));
         scenario.commit(cluster.nodes.get(3), 2);
         cluster.alive().forEach(cluster::kill);
+        for (Node node : cluster.nodes.values()) {
+            Files.delete(cluster.directory(node).resolve(CommittedHistoryFile.FILE));
+        }
         return scenario;
     }
 
     @Test
-    void aLeaderThatHandsOverWithItsFirstCommitAppliesIt(@TempDir Path directory) {
+    void aLeaderThatHandsOverWithItsFirstCommitAppliesIt(@TempDir Path directory) throws IOException {
         LogCrashScenario scenario = stoppedCluster(directory);
         EngineCluster cluster = scenario.cluster;
         cluster.start(2, Start.RESUME);
@@ -53,7 +58,7 @@ final class ElectionLivenessTest {
     }
 
     @Test
-    void aFollowerStandsAlthoughItsLeaderFailedBeforeConfirmingItsLog(@TempDir Path directory) {
+    void aFollowerStandsAlthoughItsLeaderFailedBeforeConfirmingItsLog(@TempDir Path directory) throws IOException {
         LogCrashScenario scenario = stoppedCluster(directory);
         EngineCluster cluster = scenario.cluster;
         NodeId leader = cluster.nodes.get(1).id;

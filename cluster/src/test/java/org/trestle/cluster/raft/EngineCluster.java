@@ -133,6 +133,7 @@ final class EngineCluster {
         node.log = (AtomixLog) await("the start of " + node, opened, Duration.ofSeconds(30));
         AtomixLog log = node.log();
         log.setTopology(topology);
+        log.load();
         log.onChange(status -> {
             if (!log.divergences().isEmpty()) {
                 onDivergence.accept(node);

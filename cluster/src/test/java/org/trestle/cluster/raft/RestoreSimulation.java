@@ -3,8 +3,14 @@ package org.trestle.cluster.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +25,7 @@ import org.trestle.base.io.DurableFiles;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.MemberTopology;
+import org.trestle.cluster.log.RecordingMachine;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 import org.trestle.cluster.sim.SimFaults;
@@ -109,6 +116,51 @@ public final class RestoreSimulation implements AutoCloseable {
 
         work(shuffled);
         assertNoneDiverged();
+    }
+
+    /** The seed chooses whether the record of the commits survives the power failure, or is older than the snapshot. */
+    public void aNodeThatRestartsAloneLoadsItsDisk() throws IOException {
+        Node survivor = shuffled.get(0);
+        Path history = cluster.directory(survivor).resolve(CommittedHistoryFile.FILE);
+        byte[] outdatedHistory = Files.readAllBytes(history);
+        boolean hasSnapshot = seed % 4 < 2;
+        if (hasSnapshot) {
+            compact(shuffled);
+        }
+        List<String> inSnapshot = hasSnapshot ? List.copyOf(acknowledged.subList(0, 1)) : List.of();
+        work(shuffled);
+        cluster.timers.advance(Duration.ofSeconds(1));
+        List<String> applied = survivor.ledger.tally.words();
+        cluster.alive().forEach(cluster::cutPower);
+        boolean keepsHistory = seed % 2 == 0;
+        if (!keepsHistory) {
+            Files.write(history, hasSnapshot ? outdatedHistory : new byte[0]);
+        }
+
+        cluster.start(survivor.number, Start.RESUME);
+        cluster.await("the load", survivor.log().load(), SOON);
+        List<String> loaded = survivor.ledger.tally.words();
+        assertTrue(loaded.containsAll(keepsHistory ? applied : inSnapshot), () -> loaded.size() + cluster.describe());
+        RecordingMachine whole =
+                cluster.await("the whole log", survivor.log().applyWholeLog(() -> copyOf(survivor.ledger.tally)), SOON);
+        assertEquals(applied, whole.words());
+        assertEquals(loaded, survivor.ledger.tally.words(), "the real state is unchanged");
+
+        shuffled.subList(1, shuffled.size()).forEach(node -> cluster.start(node.number, Start.RESUME));
+        work(shuffled);
+        assertNoneDiverged();
+    }
+
+    private static RecordingMachine copyOf(RecordingMachine original) {
+        try {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            original.snapshot(new DataOutputStream(bytes));
+            RecordingMachine copy = new RecordingMachine();
+            copy.restore(original.count(), new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+            return copy;
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
     }
 
     public void aRestoredMinorityCatchesUp() throws IOException {
@@ -210,15 +262,19 @@ public final class RestoreSimulation implements AutoCloseable {
             cluster.timers.advance(Duration.ofSeconds(3));
         }
         if (random.nextInt(4) == 0) {
-            for (int i = 0; i < 40; i++) {
-                write(nodes.get(0), "x".repeat(8000));
-            }
-            cluster.timers.advance(Duration.ofSeconds(32));
+            compact(nodes);
         }
         for (int i = 1 + random.nextInt(10); i > 0; i--) {
             write(nodes.get(random.nextInt(nodes.size())));
         }
         awaitAppliedBy(nodes);
+    }
+
+    private void compact(List<Node> nodes) {
+        for (int i = 0; i < 40; i++) {
+            write(nodes.get(0), "x".repeat(8000));
+        }
+        cluster.timers.advance(Duration.ofSeconds(32));
     }
 
     private void write(Node node) {

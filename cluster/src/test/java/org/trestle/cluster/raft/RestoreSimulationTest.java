@@ -20,6 +20,7 @@ final class RestoreSimulationTest {
                 "aRestoredMajorityThatServesAloneOverwritesNothing",
                 "theNewestHistoryWinsIfAllNodesStartTogether",
                 "aRestoredMinorityCatchesUp",
+                "aNodeThatRestartsAloneLoadsItsDisk",
                 "aLeaderThatResumesItsTermOverwritesNothing"
             })
     void holds(String scenario) throws Exception {

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.shell.ConsoleException;
@@ -29,11 +30,19 @@ public interface BackupSection {
     /**
      * Selects the data that a backup contains.
      *
-     * @param tables the tables that the backup contains
+     * @param state the tables that the backup contains, and the writes that this node has not applied
      * @param isSaved whether the data of an owner, such as an account or a room, is included
      * @param includesS3 whether the backup also contains an owner's content that is in an S3 bucket
      */
-    record Selection(TablesSnapshot tables, Predicate<String> isSaved, Predicate<String> includesS3) {}
+    record Selection(StateOnDisk state, Predicate<String> isSaved, Predicate<String> includesS3) {
+        public Selection(TablesSnapshot tables, Predicate<String> isSaved, Predicate<String> includesS3) {
+            this(StateOnDisk.of(tables), isSaved, includesS3);
+        }
+
+        public TablesSnapshot tables() {
+            return state.tables();
+        }
+    }
 
     /** Writes an entry to the backup. */
     interface EntryWriter {
@@ -59,6 +68,11 @@ public interface BackupSection {
      * for sections can read only a backup that has none.
      */
     boolean isEmpty() throws ConsoleException;
+
+    /** Like {@link #isEmpty()}, for a state that may be ahead of the one that this node has applied. */
+    default boolean isEmpty(StateOnDisk state) throws ConsoleException {
+        return isEmpty();
+    }
 
     /**
      * Writes the selected data to a backup. Returns a description of each item that could not be read, and that the

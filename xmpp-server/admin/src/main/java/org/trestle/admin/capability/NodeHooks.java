@@ -13,6 +13,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.UserNameArguments;
 
@@ -36,6 +37,7 @@ public final class NodeHooks {
 
     private final List<Supplier<List<SiteService>>> siteServices = new CopyOnWriteArrayList<>();
     private volatile UserNameArguments userNames = new UserNameArguments(() -> null, jid -> false);
+    private volatile UnaryOperator<ConsoleCommand<?>> stateGuard = UnaryOperator.identity();
     private volatile Function<ConsoleCommand<?>, ConsoleCommand.ChangeDetector> changeDetectors =
             command -> ConsoleCommand.ChangeDetector.ALWAYS;
 
@@ -119,6 +121,11 @@ public final class NodeHooks {
         userNames = parser;
     }
 
+    /** Sets the guard through which all commands read the replicated state. */
+    public void setStateGuard(StateReadGuard guard) {
+        stateGuard = guard::applyTo;
+    }
+
     /** Sets how each command, given by its words, finds out whether it has changed something. */
     public void setChangeDetectors(Function<ConsoleCommand<?>, ConsoleCommand.ChangeDetector> detectors) {
         changeDetectors = detectors;
@@ -132,6 +139,7 @@ public final class NodeHooks {
     public List<ConsoleCommand<?>> commands() {
         return CommandGroup.inHelpOrder(commandGroups).stream()
                 .<ConsoleCommand<?>>map(command -> userNames.applyTo(command).with(changeDetectors.apply(command)))
+                .map(stateGuard)
                 .toList();
     }
 

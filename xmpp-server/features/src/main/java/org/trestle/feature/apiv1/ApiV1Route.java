@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.admin.web.login.AdminPrincipal;
@@ -28,6 +29,7 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -40,6 +42,7 @@ public final class ApiV1Route implements HttpRoute {
 
     private static final Pattern PATHS = Pattern.compile("(?is)/+api/+v1(/.*)?");
 
+    private final Cluster cluster;
     private final ClusterWideSettingsStore settings;
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
@@ -68,6 +71,7 @@ public final class ApiV1Route implements HttpRoute {
     public ApiV1Route(Parts dependencies, AdminAuthenticator administrators, WebCommandExecutor executor) {
         this.administrators = administrators.withErrorFormat(ApiV1Route::failure);
         this.executor = executor;
+        this.cluster = dependencies.cluster();
         this.spaces = new MeetingSpacesResource(dependencies.spaces());
         this.calls = new CallsResource(dependencies.spaces());
         this.accessMethods = new AccessMethodsResource(dependencies.spaces(), spaces);
@@ -118,7 +122,11 @@ public final class ApiV1Route implements HttpRoute {
                         request.method(),
                         TerminalEscaper.of(request.path()));
             }
-            CompletionStage<HttpRouteResponse> response = executor.run(needed, () -> run(request, caller));
+            CompletionStage<HttpRouteResponse> response = executor.run(needed, () -> {
+                String caution = StateReadGuard.caution(cluster);
+                HttpRouteResponse answer = run(request, caller);
+                return caution == null ? answer : CommandRoute.withNote(answer, caution);
+            });
             return response.exceptionallyCompose(ApiV1Route::busyIfRejected);
         });
     }

@@ -40,7 +40,7 @@ final class RelayDiagnostics {
                     Layer.SERVICE,
                     alive.isEmpty() && !hasEdges ? MEDIA : Set.of(),
                     here.message(),
-                    turn.awaitsCluster() ? "it starts when this node has joined" : "then type \"turn restart\""));
+                    turn.awaitsCluster() ? "it starts when this node has a quorum" : "then type \"turn restart\""));
         }
         if (alive.isEmpty() && hasEdges) {
             return List.of();

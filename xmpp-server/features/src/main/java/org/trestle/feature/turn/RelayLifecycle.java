@@ -199,7 +199,7 @@ final class RelayLifecycle {
 
     /**
      * Queues a check of the host's addresses. It moves a running relay, and retries a failed start if they have changed.
-     * It also starts a relay that has waited for the node to join its cluster, or has missed its deadline on a slow host.
+     * It also starts a relay that has waited for a quorum, or has missed its deadline on a slow host.
      *
      * @param onChange runs if the relay has started or moved
      */
@@ -219,6 +219,19 @@ final class RelayLifecycle {
                 onChange.run();
             }
         });
+    }
+
+    /** Starts a relay that has waited for a quorum, and returns whether it runs now. May block. */
+    boolean startIfAwaitingCluster() {
+        if (!awaitsCluster) {
+            return false;
+        }
+        try {
+            withLock(this::follow);
+        } catch (ConsoleException unusable) {
+            log.warn("the TURN relay did not start: {}", unusable.getMessage());
+        }
+        return relay != null;
     }
 
     private void follow() throws ConsoleException {
@@ -261,10 +274,12 @@ final class RelayLifecycle {
         if (relay != null) {
             return;
         }
-        // Without the cluster's keys, the relay would tell callers that their credentials are wrong.
-        awaitsCluster = dependencies.cluster().isForming();
+        // Without the cluster's current keys, the relay would refuse valid credentials, and accept revoked ones.
+        awaitsCluster = !dependencies.cluster().hasServed();
         if (awaitsCluster) {
-            failure = "this node waits for its cluster";
+            failure = dependencies.cluster().isForming()
+                    ? "this node waits for its cluster"
+                    : "this node has had no quorum since it started";
             return;
         }
         try {

@@ -26,7 +26,7 @@ public interface TurnAdminOperations {
     /** Returns whether the relay is enabled in the node's state or, if that is unset, in its configuration. */
     boolean enabled();
 
-    /** Returns whether the relay will start only when this node has joined its cluster. */
+    /** Returns whether the relay will start only when this node has a quorum. */
     default boolean awaitsCluster() {
         return false;
     }

@@ -60,6 +60,7 @@ public final class TurnService implements TurnAdminOperations {
     private final RelayTlsHostnameFinder nameFinder;
     private final ListenerRegistration realms;
     private final ListenerRegistration credentialChanges;
+    private volatile ListenerRegistration servingChanges = () -> {};
 
     /**
      * The dependencies of the service.
@@ -101,12 +102,22 @@ public final class TurnService implements TurnAdminOperations {
         relay.begin();
         dependencies.relays().begin(relay::relay, relay.draining()::isDraining, this::names, clusterAddresses());
         nameFinder.begin();
-        dependencies
-                .network()
-                .onPoll(network -> relay.followAddresses(() -> {
-                    nameFinder.refresh();
-                    announce();
-                }));
+        dependencies.network().onPoll(network -> relay.followAddresses(this::onRelayMoved));
+        // The node reports its readiness on the same thread, and therefore after the relay has started.
+        servingChanges = dependencies.cluster().onServing(serves -> {
+            if (serves) {
+                dependencies.changes().submit(() -> {
+                    if (relay.startIfAwaitingCluster()) {
+                        onRelayMoved();
+                    }
+                });
+            }
+        });
+    }
+
+    private void onRelayMoved() {
+        nameFinder.refresh();
+        announce();
     }
 
     /** A configured name is resolved once, because the result must not block. */
@@ -204,6 +215,7 @@ public final class TurnService implements TurnAdminOperations {
         relay.finish();
         realms.close();
         credentialChanges.close();
+        servingChanges.close();
         nameFinder.close();
         relay.shutdownExecutor();
         dependencies.relays().close();
@@ -292,8 +304,7 @@ public final class TurnService implements TurnAdminOperations {
     @Override
     public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
             throws ConsoleException {
-        if (!dependencies.cluster().serving()
-                && dependencies.tables().credentials().keys().isEmpty()) {
+        if (!dependencies.cluster().hasServed()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
                     "this node cannot issue credentials until it has a quorum; run \"xmpp cluster status\"");

@@ -16,6 +16,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
@@ -52,6 +53,17 @@ public final class UploadBackup implements BackupSection {
     @Override
     public boolean isEmpty() {
         return files().findAny().isEmpty();
+    }
+
+    @Override
+    public boolean isEmpty(StateOnDisk state) {
+        for (Iterator<Row> rows = state.tables().rows(UploadStore.TABLE); rows.hasNext(); ) {
+            UploadRecord upload = UploadStore.decode(rows.next());
+            if (upload != null && upload.stored() != null) {
+                return false;
+            }
+        }
+        return true;
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.function.Supplier;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandFileResult;
@@ -46,6 +47,8 @@ public final class BackupCreator {
 
     /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
     private static final int MIN_PASSPHRASE_CHARS = 8;
+
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
 
     private final Cluster cluster;
     private final ClusterQuery query;
@@ -176,13 +179,16 @@ public final class BackupCreator {
     /** Writes a backup, flushes the stream, and returns the backup's summary. */
     BackupSummary write(OutputStream to, BackupCipher cipher, Predicate<String> includesS3)
             throws ConsoleException, IOException {
-        TablesSnapshot tables = cluster.tables().image();
+        // The quorum may return at any moment, so the warning is chosen first.
+        String caution = caution();
+        StateOnDisk state = Await.done(cluster.stateOnDisk(), READ_TIMEOUT);
+        TablesSnapshot tables = state.tables();
         List<String> absent = new UnfinishedRestoreAlarms(cluster, clock).missingItems();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
                 BackupVersionCheck.CURRENT,
                 tables.index(),
-                caution(),
+                caution,
                 cluster.status().clustered(),
                 members());
         OutputStream out = new BufferedOutputStream(to, BackupCipher.BLOCK_BYTES);
@@ -190,8 +196,8 @@ public final class BackupCreator {
                 out,
                 cipher,
                 contents,
-                sections.withData(),
-                new BackupSection.Selection(tables, BackupSections.savedOwners(tables, cluster.tables()), includesS3),
+                sections.withData(state),
+                new BackupSection.Selection(state, BackupSections.savedOwners(tables, cluster.tables()), includesS3),
                 absent);
         out.flush();
         return summary;

@@ -52,6 +52,11 @@ final class BackupFile {
             BackupCipher cipher = BackupCipher.read(new DataInputStream(in), passphrase);
             BackupSummary summary = BackupSummary.of(new BackupReader(in, cipher));
             BackupVersionCheck.check(summary.contents().version(), BackupVersionCheck.CURRENT);
+            if (summary.contents().index() == 0 && !summary.contents().caution().isEmpty()) {
+                throw new ConsoleException(
+                        name + " holds no data: an earlier release wrote it on a node that had started"
+                                + " without a quorum and had not loaded its state. Use another backup, or take a new one on that node");
+            }
             return new BackupFile(request, name, cipher, passphrase, summary);
         } catch (UnusableFileException unusable) {
             throw refused(name, unusable);

@@ -14,6 +14,7 @@ import org.trestle.admin.capability.BackupSection;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.feature.muc.maintenance.RoomBackup;
@@ -28,10 +29,10 @@ final class BackupSections {
         sections.add(section);
     }
 
-    List<BackupSection> withData() throws ConsoleException {
+    List<BackupSection> withData(StateOnDisk state) throws ConsoleException {
         List<BackupSection> found = new ArrayList<>();
         for (BackupSection section : sections) {
-            if (!section.isEmpty()) {
+            if (!section.isEmpty(state)) {
                 found.add(section);
             }
         }
@@ -73,8 +74,10 @@ final class BackupSections {
     }
 
     void clear() throws ConsoleException {
-        for (BackupSection section : withData()) {
-            section.clear();
+        for (BackupSection section : sections) {
+            if (!section.isEmpty()) {
+                section.clear();
+            }
         }
     }
 

@@ -16,6 +16,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.LogEnd;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -29,6 +30,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.SecretFileParser;
+import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.PkiFileResolver;
@@ -49,9 +51,31 @@ public final class ClusterCommands implements Subsystem {
      * The output fields for the checksum of the replicated state. Two nodes with the same applied log index must have
      * the same checksum.
      */
-    private static final OutputFields<StateFingerprint> FINGERPRINT = OutputFields.<StateFingerprint>of()
-            .with("Applied", "applied", OutputSchema.NUMBER, StateFingerprint::index)
-            .with("Fingerprint", "fingerprint", OutputSchema.TEXT, StateFingerprint::digest);
+    /** @param logEnd null if this node has a quorum, because the end of its log then differs from moment to moment */
+    private record Fingerprint(
+            StateFingerprint state, @Nullable LogEnd logEnd) {}
+
+    private static final OutputFields<Fingerprint> FINGERPRINT = OutputFields.<Fingerprint>of()
+            .with(
+                    "Applied",
+                    "applied",
+                    OutputSchema.NUMBER,
+                    shown -> shown.state().index())
+            .with(
+                    "Fingerprint",
+                    "fingerprint",
+                    OutputSchema.TEXT,
+                    shown -> shown.state().digest())
+            .optional(
+                    "Last log term",
+                    "lastLogTerm",
+                    OutputSchema.NUMBER,
+                    shown -> shown.logEnd() == null ? null : shown.logEnd().term())
+            .optional(
+                    "Last log entry",
+                    "lastLogEntry",
+                    OutputSchema.NUMBER,
+                    shown -> shown.logEnd() == null ? null : shown.logEnd().index());
 
     /**
      * An invitation to join.
@@ -148,7 +172,7 @@ public final class ClusterCommands implements Subsystem {
                         "shows a checksum of this node's replicated state; it is equal on all nodes at the "
                                 + "same log index",
                         FINGERPRINT,
-                        (commands, request) -> commands.cluster.fingerprint()),
+                        ClusterCommands::fingerprint),
                 CommandDefinition.change(
                         "xmpp cluster enable",
                         "",
@@ -391,5 +415,17 @@ public final class ClusterCommands implements Subsystem {
         PkiFile bundle = files.find(request.terminal(), request.argument(0));
         Await.appliedEverywhere(cluster, membership.trust(new String(bundle.bytes(), StandardCharsets.US_ASCII)));
         return Confirmation.of("the certificates in " + bundle.name() + " are trusted");
+    }
+
+    private Fingerprint fingerprint(ConsoleRequest request) throws ConsoleException {
+        if (cluster.serving()) {
+            return new Fingerprint(cluster.fingerprint(), null);
+        }
+        if (!cluster.isLoaded()) {
+            request.progress(StateReadGuard.notLoadedReason(cluster));
+        }
+        return new Fingerprint(
+                cluster.fingerprint(),
+                Await.local(cluster.logEnd(), Await.CHANGE_TIMEOUT, "this node cannot read its log; check its disk"));
     }
 }

@@ -6,24 +6,42 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.NodeHooks;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.bridges.BridgeInstanceCommands;
+import org.trestle.operations.bridges.BridgeStatus;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.HelpTopic;
+import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code trestle status}. */
 public final class StatusCommand {
     private final ClusterCommands cluster;
-    private final @Nullable BridgeInstanceCommands bridges;
+    private final @Nullable BridgeSource bridges;
     private final ConsoleCommand.Action<List<ReportedAlarm>> alarms;
+
+    private record BridgeSource(Cluster cluster, BridgeInstanceCommands commands) {
+        /** Returns null if the bridges are unknown. */
+        @Nullable
+        List<BridgeStatus> read(ConsoleRequest request) throws ConsoleException {
+            if (!cluster.isLoaded()) {
+                return null;
+            }
+            String caution = StateReadGuard.caution(cluster);
+            if (caution != null) {
+                request.progress(caution);
+            }
+            return commands.status(request);
+        }
+    }
 
     private StatusCommand(
             ClusterCommands cluster,
-            @Nullable BridgeInstanceCommands bridges,
+            @Nullable BridgeSource bridges,
             ConsoleCommand.Action<List<ReportedAlarm>> alarms) {
         this.cluster = cluster;
         this.bridges = bridges;
@@ -31,10 +49,10 @@ public final class StatusCommand {
     }
 
     /** Returns the command of a node with these hooks. */
-    static StatusCommand of(NodeHooks hooks) {
+    static StatusCommand of(Cluster cluster, NodeHooks hooks) {
         return new StatusCommand(
                 hooks.executor(ClusterCommands.class),
-                hooks.executor(BridgeInstanceCommands.class),
+                new BridgeSource(cluster, hooks.executor(BridgeInstanceCommands.class)),
                 hooks.executor(AlarmCommands.class)::list);
     }
 
@@ -61,6 +79,9 @@ public final class StatusCommand {
 
     private StatusOverview overview(ConsoleRequest request) throws ConsoleException, IOException {
         return new StatusOverview(
-                cluster.status(request), bridges == null ? null : bridges.status(request), alarms.run(request));
+                cluster.status(request),
+                bridges == null,
+                bridges == null ? null : bridges.read(request),
+                alarms.run(request));
     }
 }

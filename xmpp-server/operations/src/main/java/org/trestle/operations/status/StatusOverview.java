@@ -16,9 +16,10 @@ import org.trestle.runtime.console.OutputSchema;
 /**
  * The output of {@code trestle status}. The text is shortened to one screen, and the JSON is complete.
  *
- * @param bridges null on a witness, which knows no call bridges
+ * @param bridges null on a witness, and on a node that has not loaded its state
  */
-record StatusOverview(ClusterReport cluster, @Nullable List<BridgeStatus> bridges, List<ReportedAlarm> alarms) {
+record StatusOverview(
+        ClusterReport cluster, boolean isWitness, @Nullable List<BridgeStatus> bridges, List<ReportedAlarm> alarms) {
     private static final int MAX_BRIDGE_LINES = 5;
     private static final int MAX_ALARM_LINES = 4;
 
@@ -40,8 +41,10 @@ record StatusOverview(ClusterReport cluster, @Nullable List<BridgeStatus> bridge
                     .map(BridgeStatus::summary)
                     .toList();
             lines.addAll(shortened(problemsFirst, MAX_BRIDGE_LINES, "xmpp callbridge status"));
+        } else if (!isWitness) {
+            lines.add("Bridges: unknown without a quorum");
         }
-        String details = bridges == null ? "xmpp doctor" : "xmpp alarms";
+        String details = isWitness ? "xmpp doctor" : "xmpp alarms";
         lines.add(
                 "Alarms: " + (alarms.isEmpty() ? "none" : alarms.size() + "; \"" + details + "\" shows the remedies"));
         lines.addAll(shortened(alarms.stream().map(ReportedAlarm::description).toList(), MAX_ALARM_LINES, details));

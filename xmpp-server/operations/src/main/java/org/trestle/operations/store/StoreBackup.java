@@ -15,6 +15,7 @@ import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.calls.history.CallHistoryStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
@@ -68,6 +69,11 @@ public final class StoreBackup implements BackupSection {
     }
 
     @Override
+    public boolean isEmpty(StateOnDisk state) {
+        return isEmpty() && state.unappliedWrites().isEmpty();
+    }
+
+    @Override
     public List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException {
         StoreVerification verification = new StoreVerifier(store).verify(step -> {});
         if (verification.damage() != null) {
@@ -79,43 +85,79 @@ public final class StoreBackup implements BackupSection {
                     + ") and no reachable member has a complete copy; \"xmpp alarms\" shows how to salvage it");
         }
         Predicate<String> isSaved = selection.isSaved();
+        UnappliedStoreWrites unapplied = new UnappliedStoreWrites(
+                selection.state().unappliedWrites(),
+                await(store.locally(copy -> copy.completeEngine().head(), 0L)));
+        RecordWriter records = new RecordWriter(unapplied, isSaved, out);
         for (List<String> owners = keyOwners(""); !owners.isEmpty(); owners = keyOwners(last(owners))) {
             for (String owner : owners) {
                 if (isSaved.test(owner)) {
-                    saveKeyed(owner, out);
+                    saveKeyed(owner, records);
                 }
             }
         }
         if (usesDatabase()) {
-            saveArchivesOneByOne(isSaved, out);
+            saveArchivesOneByOne(isSaved, records);
         } else {
-            saveArchivesInWriteOrder(isSaved, out);
+            saveArchivesInWriteOrder(records);
         }
-        return verification.deficit() == 0
-                ? List.of()
-                : List.of(
-                        DataLoss.of(verification.deficit(), "record", "records").describe()
-                                + " of archives and profiles that only another member has; take a backup there too");
+        for (StoreOperation addition : unapplied.additions()) {
+            records.write(addition);
+        }
+        List<String> missing = new ArrayList<>();
+        if (verification.deficit() > 0) {
+            missing.add(DataLoss.of(verification.deficit(), "record", "records").describe()
+                    + " of archives and profiles that only another member has; take a backup there too");
+        }
+        if (selection.state().omittedWrites() > 0) {
+            missing.add("up to " + selection.state().omittedWrites()
+                    + " of the latest changes to archives and profiles, which are only in this node's log and do not fit"
+                    + " into its memory; take another backup when it has a quorum");
+        }
+        return missing;
+    }
+
+    /** Writes records with one entry for each owner. */
+    private record RecordWriter(UnappliedStoreWrites unapplied, Predicate<String> isSaved, EntryWriter out) {
+        /** Writes a put or an import from the store, as the unapplied writes have left it. */
+        void writeStored(StoreOperation stored) throws IOException {
+            StoreOperation remainder = unapplied.applyTo(stored);
+            if (remainder != null) {
+                write(remainder);
+            }
+        }
+
+        void write(StoreOperation record) throws IOException {
+            if (record instanceof StoreOperation.Put put) {
+                write(put.owner(), List.of(put));
+            } else if (record instanceof StoreOperation.Import imported) {
+                for (StoreOperation.Listing listing : imported.listings()) {
+                    write(listing.entry().archive().owner(), List.of(imported.with(List.of(listing))));
+                }
+            }
+        }
+
+        void write(String owner, List<StoreOperation> operations) throws IOException {
+            if (isSaved.test(owner) && !operations.isEmpty()) {
+                StoreEncoder content = new StoreEncoder(512);
+                content.list(operations, operation -> content.bytes(OperationCodec.encode(operation)));
+                out.write(new Entry(owner, operations.size(), content.toBytes()));
+            }
+        }
     }
 
     private boolean usesDatabase() {
         return PostgresSettings.of(cluster.tables()) != null;
     }
 
-    private void saveArchivesInWriteOrder(Predicate<String> isSaved, EntryWriter out)
-            throws IOException, ConsoleException {
+    private void saveArchivesInWriteOrder(RecordWriter out) throws IOException, ConsoleException {
         ArchiveExporter.Page empty = new ArchiveExporter.Page(List.of(), 0, true);
         ArchiveExporter.Page page = empty;
         do {
             long after = page.through();
             page = await(store.locally(copy -> copy.completeEngine().exporter().pageAfter(after), empty));
             for (StoreOperation.Import record : page.records()) {
-                for (StoreOperation.Listing listing : record.listings()) {
-                    String owner = listing.entry().archive().owner();
-                    if (isSaved.test(owner)) {
-                        write(owner, List.of(record.with(List.of(listing))), out);
-                    }
-                }
+                out.writeStored(record);
             }
         } while (!page.complete());
         if (usesDatabase()) {
@@ -126,7 +168,8 @@ public final class StoreBackup implements BackupSection {
     }
 
     /** Saves the archives with ordinary queries, which also find the records that are only in PostgreSQL. */
-    private void saveArchivesOneByOne(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException {
+    private void saveArchivesOneByOne(Predicate<String> isSaved, RecordWriter out)
+            throws IOException, ConsoleException {
         for (List<ArchiveIdentifier> names = archives(new ArchiveIdentifier("", ""));
                 !names.isEmpty();
                 names = archives(last(names))) {
@@ -150,7 +193,7 @@ public final class StoreBackup implements BackupSection {
      * Writes an owner's key-value records to the backup in their original write order. They are sorted in memory, which
      * is safe because the quota limits their size.
      */
-    private void saveKeyed(String owner, EntryWriter out) throws IOException, ConsoleException {
+    private void saveKeyed(String owner, RecordWriter out) throws IOException, ConsoleException {
         List<KeyValueRecord> records = new ArrayList<>();
         for (boolean complete = false; !complete; ) {
             KeyValueQueryResult page = await(store.read(KeyValueQuery.prefix(owner, "")
@@ -160,26 +203,27 @@ public final class StoreBackup implements BackupSection {
         }
         records.sort(Comparator.comparingLong(KeyValueRecord::sequence));
         for (KeyValueRecord record : records) {
-            write(owner, List.of(new StoreOperation.Put(owner, record.key(), record.value())), out);
+            out.writeStored(new StoreOperation.Put(owner, record.key(), record.value()));
         }
     }
 
-    private void saveArchive(ArchiveIdentifier archive, EntryWriter out) throws IOException, ConsoleException {
+    private void saveArchive(ArchiveIdentifier archive, RecordWriter out) throws IOException, ConsoleException {
         ArchivePager pages = new ArchivePager(store, archive);
         for (List<ArchiveRecord> page = pages.next(); !page.isEmpty(); page = pages.next()) {
             List<StoreOperation> imports = new ArrayList<>();
             for (ArchiveRecord record : page) {
-                imports.add(new StoreOperation.Import(
-                        new ArchiveEntry(archive, record.peer()), record.id(), record.time(), record.payload()));
+                StoreOperation remainder = out.unapplied()
+                        .applyTo(new StoreOperation.Import(
+                                new ArchiveEntry(archive, record.peer()),
+                                record.id(),
+                                record.time(),
+                                record.payload()));
+                if (remainder != null) {
+                    imports.add(remainder);
+                }
             }
-            write(archive.owner(), imports, out);
+            out.write(archive.owner(), imports);
         }
-    }
-
-    private static void write(String owner, List<StoreOperation> operations, EntryWriter out) throws IOException {
-        StoreEncoder content = new StoreEncoder(512);
-        content.list(operations, operation -> content.bytes(OperationCodec.encode(operation)));
-        out.write(new Entry(owner, operations.size(), content.toBytes()));
     }
 
     @Override

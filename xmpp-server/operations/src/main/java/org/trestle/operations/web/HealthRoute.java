@@ -16,16 +16,13 @@ import org.trestle.net.http.HttpRouteResponse;
  * Serves the unauthenticated health checks {@code /health/live}, {@code /health/ready} and {@code /health/member} for
  * load balancers and orchestrators. The last one is for nodes that discover their cluster automatically, which must not
  * receive clients until they have joined it.
- *
- * <p>While the node waits for its configured peers, this route also refuses all other requests, whose routes would deny
- * valid passwords and links.
  */
 final class HealthRoute implements HttpRoute {
     private static final String LIVE = "/health/live";
     private static final String READY = "/health/ready";
 
     private static final String MEMBER = "/health/member";
-    private static final String NOT_JOINED = "this node has not joined a cluster yet";
+    static final String NOT_JOINED = "this node has not joined a cluster yet";
 
     private final BooleanSupplier serving;
     private final BooleanSupplier accepting;
@@ -53,17 +50,6 @@ final class HealthRoute implements HttpRoute {
 
     @Override
     public boolean serves(String path) {
-        return isCheck(path) || forming.getAsBoolean();
-    }
-
-    @Override
-    public HttpRouteResponse refusal(HttpResponseStatus status, String reason) {
-        return forming.getAsBoolean()
-                ? HttpRouteResponse.refusal(HttpResponseStatus.SERVICE_UNAVAILABLE, NOT_JOINED)
-                : HttpRouteResponse.refusal(status, reason);
-    }
-
-    private static boolean isCheck(String path) {
         return path.equals(LIVE) || path.equals(READY) || path.equals(MEMBER);
     }
 
@@ -77,7 +63,7 @@ final class HealthRoute implements HttpRoute {
     }
 
     private @Nullable String failureReason(String path) {
-        if (forming.getAsBoolean() || !isCheck(path)) {
+        if (forming.getAsBoolean()) {
             return NOT_JOINED;
         }
         if (!serving.getAsBoolean()) {

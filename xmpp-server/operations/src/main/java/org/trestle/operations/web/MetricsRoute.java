@@ -9,6 +9,7 @@ import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -22,11 +23,17 @@ import org.trestle.runtime.console.ConsoleCommand;
 final class MetricsRoute implements HttpRoute {
     private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
+    private final Cluster cluster;
     private final MetricsScraper scraper;
     private final Predicate<InetAddress> monitors;
     private final AdminAuthenticator administrators;
 
-    MetricsRoute(MetricsScraper scraper, Predicate<InetAddress> monitors, AdminAuthenticator administrators) {
+    MetricsRoute(
+            Cluster cluster,
+            MetricsScraper scraper,
+            Predicate<InetAddress> monitors,
+            AdminAuthenticator administrators) {
+        this.cluster = cluster;
         this.scraper = scraper;
         this.monitors = monitors;
         this.administrators = administrators;
@@ -45,8 +52,11 @@ final class MetricsRoute implements HttpRoute {
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
         InetAddress client = request.client().getAddress();
-        return request.peer().isLocal() || request.peer().isIn(monitors)
-                ? scrape()
+        if (request.peer().isLocal() || request.peer().isIn(monitors)) {
+            return scrape();
+        }
+        return UnknownStateRoute.lacksAccounts(cluster)
+                ? HttpRoute.now(UnknownStateRoute.unavailable(cluster))
                 : administrators.authorize(
                         request,
                         ConsoleCommand.Permission.LOOK,

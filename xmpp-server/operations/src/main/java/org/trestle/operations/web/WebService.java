@@ -28,6 +28,7 @@ import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.admin.web.pages.PageFiles;
 import org.trestle.admin.web.pages.PageRoute;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.hostmeta.HostMetaRoute;
@@ -97,6 +98,7 @@ public final class WebService {
             TlsTicketKeys tickets,
             MeterRegistry metrics,
             MetricsScraper scraper,
+            Cluster cluster,
             BooleanSupplier serving,
             BooleanSupplier accepting,
             BooleanSupplier clustered,
@@ -147,16 +149,18 @@ public final class WebService {
         List<HttpRoute> all = new ArrayList<>();
         all.add(new HealthRoute(
                 dependencies.serving(), dependencies.accepting(), dependencies.clustered(), dependencies.forming()));
+        all.add(new MetricsRoute(
+                dependencies.cluster(),
+                dependencies.scraper(),
+                client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
+                dependencies.administrators()));
+        all.add(new UnknownStateRoute(dependencies.cluster(), dependencies.routes()));
         all.addAll(guestRoutes(dependencies));
         all.addAll(List.of(
                 new LoginRoute(dependencies.administrators()),
                 new OpenApiRoute(dependencies.commands(), ApiV1OpenApiWriter::writePaths),
                 new CommandRoute(dependencies.commands(), dependencies.administrators(), commandExecutor),
                 new ApiV1Route(dependencies.apiV1(), dependencies.administrators(), commandExecutor),
-                new MetricsRoute(
-                        dependencies.scraper(),
-                        client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
-                        dependencies.administrators()),
                 new RelayCheckRoute(
                         dependencies.relays(),
                         dependencies.administrators(),

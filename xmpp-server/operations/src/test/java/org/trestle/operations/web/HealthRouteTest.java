@@ -12,12 +12,11 @@ final class HealthRouteTest {
     private boolean clustered;
 
     @Test
-    void aNodeThatWaitsForItsClusterIsLiveAndRefusesEverythingElse() throws Exception {
+    void aNodeThatWaitsForItsClusterIsLiveButNotReady() throws Exception {
         try (TestHttpServer listener =
                 new TestHttpServer(new HealthRoute(() -> false, () -> true, () -> false, () -> true))) {
             assertEquals(200, listener.get("/health/live").statusCode());
             assertEquals(503, listener.get("/health/ready").statusCode());
-            assertEquals(503, listener.get("/api/v1/system/status").statusCode());
         }
     }
 

@@ -103,6 +103,11 @@ public record ConsoleCommand<R>(
         return new ConsoleCommand<>(words, usage, summary, permission, result, action, topic, scope, detector);
     }
 
+    /** Returns this command with another handler, which usually wraps the present one. */
+    public ConsoleCommand<R> withAction(Action<R> handler) {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, handler, topic, scope, changes);
+    }
+
     /** Creates a read-only command. */
     public static <R> ConsoleCommand<R> readOnly(
             String words, String usage, String summary, OutputFields<R> result, Action<R> action) {

@@ -23,16 +23,7 @@ import org.trestle.base.prep.CredentialNormalizer;
 public record UserNameArguments(Supplier<@Nullable String> primaryDomain, Predicate<String> isAccount) {
     /** Returns the command with a handler that receives complete JIDs. */
     public <R> ConsoleCommand<R> applyTo(ConsoleCommand<R> command) {
-        return new ConsoleCommand<>(
-                command.words(),
-                command.usage(),
-                command.summary(),
-                command.permission(),
-                command.result(),
-                request -> command.action().run(completed(command.usage(), request)),
-                command.topic(),
-                command.scope(),
-                command.changes());
+        return command.withAction(request -> command.action().run(completed(command.usage(), request)));
     }
 
     /** Returns the JID for a name without a domain, and any other text unchanged except for surrounding white space. */

@@ -77,6 +77,12 @@ public final class CommandRoute implements JsonRoute {
         return AccessRule.OPERATORS.costing(RequestCost.COMMAND);
     }
 
+    /** Adds a line that the console would print to standard error. */
+    public static HttpRouteResponse withNote(HttpRouteResponse response, String note) {
+        return response.with(
+                NOTE_HEADER, URLEncoder.encode(note, StandardCharsets.UTF_8).replace("+", "%20"));
+    }
+
     @Override
     public boolean serves(String path) {
         return path.startsWith(PREFIX);
@@ -137,9 +143,7 @@ public final class CommandRoute implements JsonRoute {
                     verb, get ? request.query() : RequestBodyParser.of(request), caller.name(), caller.right());
             HttpRouteResponse answer = JsonResponses.of(status(outcome.exit()), outcome.json());
             for (String note : outcome.notes()) {
-                answer = answer.with(
-                        NOTE_HEADER,
-                        URLEncoder.encode(note, StandardCharsets.UTF_8).replace("+", "%20"));
+                answer = withNote(answer, note);
             }
             return answer;
         } catch (ConsoleException refused) {

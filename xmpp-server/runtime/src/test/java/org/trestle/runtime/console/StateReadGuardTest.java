@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 
 /** The age of the state of a node without a quorum is the time since its last contact with a majority. */
-final class ReadBarrierTest {
+final class StateReadGuardTest {
     private static String age(@Nullable Integer... lastContacts) {
         NodeId self = new NodeId("1f00000000000001");
         NodeAddress place = new NodeAddress("10.61.7.1", 5290);
@@ -30,7 +30,7 @@ final class ReadBarrierTest {
                     false,
                     seconds == null ? null : Duration.ofSeconds(seconds)));
         }
-        return ReadBarrier.age(new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers));
+        return StateReadGuard.age(new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers));
     }
 
     @Test
