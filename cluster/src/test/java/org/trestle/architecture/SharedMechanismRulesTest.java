@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.io.IOException;
+import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Instant;
@@ -35,6 +37,10 @@ final class SharedMechanismRulesTest {
         List<Object> factories() throws GeneralSecurityException {
             return List.of(
                     MessageDigest.getInstance("SHA-256"), TrustManagerFactory.getInstance("PKIX"), new JsonFactory());
+        }
+
+        Socket connection() throws IOException {
+            return new Socket("localhost", 1);
         }
 
         boolean retries(FeatureServices services, Tables.Outcome outcome) {

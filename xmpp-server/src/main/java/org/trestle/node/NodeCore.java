@@ -24,6 +24,7 @@ import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
+import org.trestle.operations.backup.TrialIsolation;
 import org.trestle.operations.certificates.CertificateCapability;
 import org.trestle.operations.certificates.usage.LocalCertificateUses;
 import org.trestle.operations.cluster.ClusterCapability;
@@ -94,6 +95,7 @@ final class NodeCore {
         config = options.node();
         NodeHooks hooks = new NodeHooks(started::add);
         runtime = new NodeRuntime(options, started);
+        started.add("the isolation of a trial", new TrialIsolation(runtime.cluster, config.data(), runtime.metrics));
         access = new NodeAuthentication(options, runtime, hooks, started);
         services = new XmppAndTurnWiring(options, runtime, access, hooks, started);
         monitoring = new NodeMonitoring(options, runtime, access, services, started);

@@ -49,6 +49,9 @@ public interface Cluster {
      */
     int LEVEL_CONFIRMED_RECORDS = 12;
 
+    /** Every member isolates itself in the trial of a restore. */
+    int LEVEL_TRIAL_RESTORE = LEVEL_CONFIRMED_RECORDS;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_CONFIRMED_RECORDS;
 

@@ -21,6 +21,7 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.crypto.ChainTrustManager;
+import org.trestle.base.io.OutboundGate;
 
 /**
  * Connects to the servers of one directory. Each operation has its own connection, so that a user's bind never affects
@@ -156,6 +157,9 @@ public final class LdapClient {
     }
 
     private LDAPConnection connect(LDAPURL server, LdapLoginStep.Trace trace) throws LdapFailure {
+        if (OutboundGate.isClosed()) {
+            throw new LdapFailure(LdapLoginStep.CONNECT, OutboundGate.REFUSAL);
+        }
         LDAPConnectionOptions options = new LDAPConnectionOptions();
         options.setConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
         options.setResponseTimeoutMillis(RESPONSE_TIMEOUT_MILLIS);

@@ -13,6 +13,7 @@ import java.net.SocketTimeoutException;
 import java.security.GeneralSecurityException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.ChainTrustManager;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.turn.stun.TurnFraming;
 
 /** A blocking connection from a probe client to one relay. */
@@ -21,6 +22,7 @@ abstract class ProbeConnection implements Closeable {
     private static final int CONNECT_MILLIS = 10_000;
 
     static ProbeConnection open(ProbeTarget target) throws IOException {
+        OutboundGate.requireOpen();
         return switch (target.protocol()) {
             case UDP -> new Datagrams(target);
             case TCP -> new Stream(connected(target));

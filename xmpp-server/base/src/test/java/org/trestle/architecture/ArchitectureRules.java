@@ -133,7 +133,7 @@ public final class ArchitectureRules {
         return name.matches("defaultExecutor|commonPool|parallel([A-Z].*)?|newCachedThreadPool|newWorkStealingPool");
     }
 
-    /** Checks that no class has its own retry loop for commits, its own leader task, bounded map, clock, digest, trust manager or JSON factory. */
+    /** Checks that no class has its own retry loop for commits, its own leader task, bounded map, clock, digest, trust manager, JSON factory or ungated connection. */
     public ArchitectureRules usesSharedMechanisms() {
         SharedMechanismRules.ALL.forEach(this::holds);
         return this;

@@ -102,8 +102,15 @@ final class SharedMechanismRules {
                     call -> call.getTargetOwner().getSimpleName().equals("JsonFactory")))
             .because("Json has the factory");
 
-    static final List<ArchRule> ALL =
-            List.of(BOUNDED_MAPS, CONDITIONAL_COMMITS, LEADER_TASKS, CLUSTER_TIME, DIGESTS, TRUST_MANAGERS, JSON);
+    static final List<ArchRule> ALL = List.of(
+            BOUNDED_MAPS,
+            CONDITIONAL_COMMITS,
+            LEADER_TASKS,
+            CLUSTER_TIME,
+            DIGESTS,
+            TRUST_MANAGERS,
+            JSON,
+            OutboundGateRule.RULE);
 
     private SharedMechanismRules() {}
 

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.io.OutboundGate;
 
 /** Opens outbound TCP connections. */
 public final class Dialer {
@@ -28,6 +29,9 @@ public final class Dialer {
     /** Connects from a local address, or from the one that the system chooses if {@code source} is null. */
     public static CompletionStage<Channel> connect(
             InetSocketAddress address, @Nullable InetAddress source, EventLoop loop, Duration timeout) {
+        if (OutboundGate.isClosed()) {
+            return CompletableFuture.failedFuture(new IOException(OutboundGate.REFUSAL));
+        }
         CompletableFuture<Channel> connected = new CompletableFuture<>();
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)

@@ -12,6 +12,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.base.budget.Limit;
@@ -352,6 +353,15 @@ public final class Capability<P> {
         public Builder<P> reservedDomains(Function<Tables, List<ReservedDomain>> reader) {
             reservedDomains = reader;
             return this;
+        }
+
+        /**
+         * Declares what the capability contacts or changes outside the cluster with its present settings, so that a restore
+         * names it. Each text completes "the restored cluster contacts", and contains no secret.
+         */
+        public Builder<P> contacts(BiFunction<NodeContext, P, Stream<String>> descriptions) {
+            return install((node, parts) -> node.hooks()
+                    .addOutsideContacts(() -> descriptions.apply(node, parts).toList()));
         }
 
         /** Describes a meter, by its Micrometer name. */

@@ -32,6 +32,7 @@ public final class NodeHooks {
     private final List<HttpRoute> routes = new CopyOnWriteArrayList<>();
     private final List<SharedPortProtocol> httpsProtocols = new CopyOnWriteArrayList<>();
     private final List<BackupSection> backupSections = new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<String>>> outsideContacts = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> secrets = new CopyOnWriteArrayList<>();
     private final List<UnaryOperator<SaslMechanisms>> mechanisms = new CopyOnWriteArrayList<>();
 
@@ -175,5 +176,14 @@ public final class NodeHooks {
             all = extension.apply(all);
         }
         return all;
+    }
+
+    void addOutsideContacts(Supplier<List<String>> source) {
+        outsideContacts.add(source);
+    }
+
+    /** Describes what this node contacts outside its cluster; see {@link Capability.Builder#contacts}. */
+    public List<String> outsideContacts() {
+        return outsideContacts.stream().flatMap(source -> source.get().stream()).toList();
     }
 }

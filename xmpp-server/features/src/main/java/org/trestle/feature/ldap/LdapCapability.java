@@ -38,6 +38,8 @@ public final class LdapCapability {
             .alarm(
                     LdapService.LDAP_SYNC_INCOMPLETE,
                     "Some accounts, rosters or vCards do not agree with the LDAP directory, or a change needs confirmation. `about` is the domain.")
+            .contacts((node, parts) -> new LdapSettingsStore(node.cluster().tables())
+                    .list().stream().map(source -> "the LDAP directory of " + source.domain()))
             .build();
 
     private LdapCapability() {}

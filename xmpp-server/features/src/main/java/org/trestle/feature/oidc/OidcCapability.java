@@ -4,6 +4,7 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -49,6 +50,9 @@ public final class OidcCapability {
                     PersonConfirmer.SUSPENSIONS_HELD,
                     "The OpenID provider has refused many people at once, and their suspension needs confirmation.")
             .limits(() -> List.of(SignInRoute.SINGLE_SIGN_ON_REQUESTS, SessionRoute.DEVICE_PASSWORDS))
+            .contacts((node, parts) -> Stream.ofNullable(parts.settings.get())
+                    .map(provider ->
+                            "the identity provider " + provider.issuer() + ", and uses the saved refresh tokens"))
             .build();
 
     private OidcCapability() {}

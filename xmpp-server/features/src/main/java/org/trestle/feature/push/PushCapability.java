@@ -3,6 +3,7 @@ package org.trestle.feature.push;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.Map;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.StoredSecret;
@@ -23,6 +24,9 @@ public final class PushCapability {
             .metric(
                     "xmpp.push.notifications",
                     "Push notifications that were sent, that their service accepted, that failed, or that were dropped at the node's limit.")
+            .contacts((node, parts) -> node.cluster().tables().size(PushRegistrationStore.TABLE) == 0
+                    ? Stream.empty()
+                    : Stream.of("the push services of its users' devices"))
             .build();
 
     private PushCapability() {}

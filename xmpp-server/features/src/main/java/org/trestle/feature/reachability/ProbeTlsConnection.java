@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.trestle.base.io.OutboundGate;
 
 /**
  * A blocking TCP connection for a diagnostic check. Its TLS handshake accepts any certificate, so that the check can
@@ -33,6 +34,7 @@ public final class ProbeTlsConnection implements Closeable {
     }
 
     public void connect(InetSocketAddress target) throws IOException {
+        OutboundGate.requireOpen();
         socket.connect(target, timeoutMillis);
         socket.setSoTimeout(timeoutMillis);
     }

@@ -9,6 +9,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.StoredSecret;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
+import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.relay.RelayHeapLimit;
 
@@ -77,6 +78,10 @@ public final class TurnCapability {
                     "A TURN server refuses the credentials that the cluster issues or stores for it.")
             .limits(() ->
                     List.of(TurnMeters.TURN_CONNECTIONS, RelayHeapLimit.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
+            .contacts((node, parts) -> new ExternalTurnServerStore(
+                            node.cluster().tables())
+                    .list().stream()
+                            .map(server -> "the TURN server " + server.clientHost() + ", and offers it to clients"))
             .build();
 
     private TurnCapability() {}

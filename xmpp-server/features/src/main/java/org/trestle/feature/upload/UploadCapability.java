@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.FileCopies;
@@ -59,6 +60,9 @@ public final class UploadCapability {
                     UploadDiagnostics.S3_UNAVAILABLE,
                     "A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile.")
             .limits(() -> List.of(SlotIssuer.UPLOAD_STORAGE, UploadRoute.FILE_TRANSFERS))
+            .contacts((node, parts) -> Stream.ofNullable(
+                            new UploadSettingsStore(node.cluster().tables()).bucket())
+                    .map(bucket -> "the bucket " + bucket.location().url() + ", and writes files to it"))
             .build();
 
     private UploadCapability() {}

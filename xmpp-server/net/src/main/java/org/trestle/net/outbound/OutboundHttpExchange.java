@@ -46,6 +46,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.outbound.OutboundHttpClient.Request;
 import org.trestle.net.outbound.OutboundHttpClient.Response;
@@ -104,6 +105,7 @@ final class OutboundHttpExchange {
     }
 
     private Route resolve() throws IOException {
+        OutboundGate.requireOpen();
         HttpTarget target = HttpTarget.of(request.url());
         if (target == null) {
             throw new IOException("the URL is not an HTTP or HTTPS URL with a host");

@@ -1,13 +1,16 @@
 package org.trestle.operations.backup;
 
-
 import org.trestle.admin.capability.Capability;
 
 /** Declares backups, restores and rollbacks. */
 public final class BackupCapability {
     public static final Capability<BackupCommands.Dependencies> DECLARATION = Capability.builder(
                     BackupCommands.Dependencies.class)
-            .commands(BackupCommands::definitions, (node, parts) -> new BackupCommands(parts))
+            .commands(
+                    BackupCommands::definitions,
+                    (node, parts) -> new BackupCommands(parts, node.hooks()::outsideContacts))
+            .install((node, parts) -> node.hooks()
+                    .addAlarms(() -> TrialIsolation.alarms(node.cluster().tables())))
             .liveTable(".restore", "It describes the restore that has created one cluster.")
             .liveTable(
                     "of-account.restoring",
@@ -18,6 +21,9 @@ public final class BackupCapability {
             .alarm(
                     UnfinishedRestoreAlarms.RESTORE_UNFINISHED,
                     "A restore or a rollback was interrupted, so archives, profiles or uploaded files are missing until it is repeated.")
+            .alarm(
+                    TrialIsolation.TRIAL_RESTORE,
+                    "The cluster was restored with `--trial`, so it contacts nothing outside itself, and is unfit for real use.")
             .build();
 
     private BackupCapability() {}

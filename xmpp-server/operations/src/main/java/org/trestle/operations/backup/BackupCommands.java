@@ -2,6 +2,7 @@ package org.trestle.operations.backup;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Cluster;
@@ -23,6 +24,7 @@ public final class BackupCommands {
     public static final String INCLUDE_BUCKET = "--include-bucket";
 
     private final Dependencies dependencies;
+    private final Supplier<List<String>> contacts;
 
     /**
      * The dependencies of the backup commands.
@@ -40,7 +42,9 @@ public final class BackupCommands {
             Accounts accounts,
             DeletedAccountTombstones deletedNames) {}
 
-    public BackupCommands(Dependencies dependencies) {
+    /** @param contacts describes what this node contacts outside its cluster */
+    public BackupCommands(Dependencies dependencies, Supplier<List<String>> contacts) {
+        this.contacts = contacts;
         this.dependencies = dependencies;
     }
 
@@ -67,8 +71,8 @@ public final class BackupCommands {
                         "--password-file",
                         CommandDefinition.change(
                                 "backup restore",
-                                "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data] [--force]",
-                                "restores a backup as a new cluster; with an address and a token, this node joins that cluster",
+                                "<backup-file> [<address>] [<token>] [--as NODE] [--trial] [--password-file FILE] [--drop-data] [--force]",
+                                "restores a backup as a new cluster; with an address and a token, this node joins that cluster; with --trial, it contacts nothing outside itself",
                                 RestoreResult.FIELDS,
                                 BackupCommands::restore)));
     }
@@ -84,7 +88,11 @@ public final class BackupCommands {
 
     private RestoreResult restore(ConsoleRequest request) throws ConsoleException, IOException {
         return new RestoreProcedure(
-                        dependencies.cluster(), dependencies.membership(), dependencies.own(), dependencies.snapshots())
+                        dependencies.cluster(),
+                        dependencies.membership(),
+                        dependencies.own(),
+                        dependencies.snapshots(),
+                        contacts)
                 .run(
                         request,
                         new NodeFilesRestorer(

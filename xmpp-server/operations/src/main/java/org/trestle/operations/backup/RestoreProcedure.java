@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Membership;
@@ -36,6 +38,7 @@ import org.trestle.runtime.shell.ConsoleException;
 final class RestoreProcedure {
     static final String AS = "--as";
     static final String DROP_DATA = "--drop-data";
+    static final String TRIAL = "--trial";
 
     /** The validity of the join tokens, long enough to set up the other hosts. */
     private static final Duration TOKEN_LIFETIME = Duration.ofDays(1);
@@ -46,8 +49,16 @@ final class RestoreProcedure {
     private final BackupSections sections;
     private final InstantSource clock;
     private final RestoreProgressStore progress;
+    private final Supplier<List<String>> contacts;
 
-    RestoreProcedure(Cluster cluster, Membership membership, NodeSettingsAndKeyFiles own, BackupCreator snapshots) {
+    /** @param contacts describes what this node contacts outside its cluster, according to the present tables */
+    RestoreProcedure(
+            Cluster cluster,
+            Membership membership,
+            NodeSettingsAndKeyFiles own,
+            BackupCreator snapshots,
+            Supplier<List<String>> contacts) {
+        this.contacts = contacts;
         this.sections = snapshots.sections();
         this.clock = snapshots::now;
         this.cluster = cluster;
@@ -80,7 +91,7 @@ final class RestoreProcedure {
             if (!clustered) {
                 join(request);
             }
-            return restoreFurtherNode(file, restorer, former);
+            return restoreFurtherNode(request, file, restorer, former);
         }
         // With --force, a node that has not formed its cluster yet discards its progress and starts again.
         return restoreFirstNode(request, file, isForced(request) && !clustered ? null : reached, restorer, former);
@@ -112,17 +123,21 @@ final class RestoreProcedure {
                     ErrorCategory.CONFLICT,
                     "this backup has already been restored on this node. Use \"backup rollback\" to undo later changes");
         }
-        return restoreFurtherNode(file, restorer, former);
+        return restoreFurtherNode(request, file, restorer, former);
     }
 
     /** Unlike a rollback, a restore keeps no lockouts and saves nothing, so no option lets it replace a cluster that is in use. */
     private void requireUnused() throws ConsoleException {
-        if (cluster.tables().image().names().stream().anyMatch(BackupTables::holdsNames)) {
+        if (isUsed()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "this cluster has users or call bridges, and a backup can be restored only into a new one. Use \"backup rollback\", "
                             + "or stop all nodes and run \"trestle data set-aside\" on each. Nothing was changed");
         }
+    }
+
+    private boolean isUsed() {
+        return cluster.tables().image().names().stream().anyMatch(BackupTables::holdsNames);
     }
 
     private void awaitServing() throws ConsoleException {
@@ -146,6 +161,7 @@ final class RestoreProcedure {
             BackupManifest.Member former)
             throws ConsoleException, IOException {
         BackupManifest contents = file.summary().contents();
+        checkTrial(request, reached);
         List<String> missing =
                 DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, reached));
         List<String> lines = new ArrayList<>();
@@ -157,20 +173,71 @@ final class RestoreProcedure {
             Await.membership(membership.initialize(request::progress));
         }
         lines.addAll(restoreLocalFiles(restorer, former));
+        lines.addAll(describeContacts());
         List<String> commands = commands(request, contents, former);
         record(file, Stage.DONE);
         return new RestoreResult(lines, commands, missing);
     }
 
-    private RestoreResult restoreFurtherNode(BackupFile file, NodeFilesRestorer restorer, BackupManifest.Member former)
+    private RestoreResult restoreFurtherNode(
+            ConsoleRequest request, BackupFile file, NodeFilesRestorer restorer, BackupManifest.Member former)
             throws ConsoleException, IOException {
         List<String> lines = new ArrayList<>();
         lines.add("this node is a member of the restored cluster, which has "
                 + cluster.status().voters() + " voting nodes");
         ReadBarrier.require(cluster);
+        if (request.has(TRIAL) && !progress.isTrial()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node is a member of a cluster that was restored without " + TRIAL
+                            + ", so it is not isolated. Stop its nodes," + " or repeat the command without " + TRIAL);
+        }
         List<String> missing = sections.restoreOnJoin(file);
         lines.addAll(restoreLocalFiles(restorer, former));
+        if (progress.isTrial()) {
+            lines.add(OutboundGate.REFUSAL);
+        }
         return new RestoreResult(lines, List.of(), missing);
+    }
+
+    /**
+     * A node does not change between a trial and real use. It would keep the connections that it has, or begin to contact
+     * what the data of the trial names.
+     */
+    private void checkTrial(ConsoleRequest request, @Nullable Stage reached) throws ConsoleException {
+        if (request.has(TRIAL) == progress.isTrial() || (progress.isTrial() && reached != null)) {
+            return;
+        }
+        String setAside = "stop the node and run \"trestle data set-aside\". Nothing was changed";
+        if (progress.isTrial()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node has the trial of a restore. Add " + TRIAL + " for another trial; to restore for real, "
+                            + setAside);
+        }
+        if (isUsed() || progress.restore() != null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a trial needs a new node, and this one has users, call bridges or a restored backup. Use a spare machine, or "
+                            + setAside);
+        }
+        if (cluster.level() < Cluster.LEVEL_TRIAL_RESTORE) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a member runs an earlier release, which would not be isolated; upgrade all nodes. Nothing was changed");
+        }
+    }
+
+    private List<String> describeContacts() {
+        boolean isTrial = progress.isTrial();
+        List<String> lines = new ArrayList<>();
+        if (isTrial) {
+            lines.add(OutboundGate.REFUSAL);
+        }
+        contacts.get()
+                .forEach(each -> lines.add(
+                        (isTrial ? "a real restore would contact " : "the restored cluster contacts ") + each));
+        return lines;
     }
 
     private boolean isRecent(Progress restore) {
@@ -266,6 +333,9 @@ final class RestoreProcedure {
         try {
             Set<String> ended = reached == Stage.STORED_DATA ? endedAccounts(file) : Set.of();
             if (reached != Stage.STORED_DATA) {
+                if (request.has(TRIAL)) {
+                    progress.markTrial();
+                }
                 progress.reset();
                 record(file, Stage.TABLES);
                 sections.clear();
@@ -327,7 +397,8 @@ final class RestoreProcedure {
         List<String> commands = new ArrayList<>();
         for (BackupManifest.Member member : contents.members()) {
             if (!member.equals(former)) {
-                commands.add("trestle backup restore " + file + joinArguments() + " " + AS + " " + member.name());
+                commands.add("trestle backup restore " + file + joinArguments() + " " + AS + " " + member.name()
+                        + (progress.isTrial() ? " " + TRIAL : ""));
             }
         }
         return commands;

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -30,6 +31,7 @@ final class RestoreProgressStore {
 
     private static final String RESTORE = ".restore";
     private static final String STAGE_KEY = "stage";
+    private static final String TRIAL_KEY = "trial";
     private static final String NODE_PREFIX = "node/";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
@@ -137,11 +139,33 @@ final class RestoreProgressStore {
         return row == null ? null : Progress.decode(row);
     }
 
-    /** Forgets the progress of all earlier restores and rollbacks. */
+    /** Forgets the progress of all earlier restores and rollbacks. The cluster remains a trial if it is one. */
     void reset() throws ConsoleException {
         delete(Stream.concat(Stream.of(RESTORE), PENDING.stream())
                 .flatMap(table -> tables.rows(table).stream())
+                .filter(row -> !isTrialMark(row))
                 .toList());
+    }
+
+    private static boolean isTrialMark(@Nullable Row row) {
+        return row != null && row.table().equals(RESTORE) && row.key().equals(TRIAL_KEY);
+    }
+
+    /** Returns whether this cluster is the trial of a restore; see {@link TrialIsolation}. */
+    boolean isTrial() {
+        return tables.get(RESTORE, TRIAL_KEY) != null;
+    }
+
+    void markTrial() throws ConsoleException {
+        put(TRIAL_KEY, new byte[0]);
+    }
+
+    ListenerRegistration onTrialChanged(Runnable listener) {
+        return tables.watch(RESTORE, (before, after) -> {
+            if (isTrialMark(before) || isTrialMark(after)) {
+                listener.run();
+            }
+        });
     }
 
     void recordRestore(Progress progress) throws ConsoleException {

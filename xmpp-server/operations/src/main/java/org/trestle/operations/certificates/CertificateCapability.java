@@ -5,13 +5,17 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.certificates.PkiCommands;
 import org.trestle.operations.certificates.acme.AcmeAdminOperations;
 import org.trestle.operations.certificates.acme.AcmeCommands;
+import org.trestle.operations.certificates.acme.AcmeConfig;
 import org.trestle.operations.certificates.usage.CertificateUsageCommands;
 import org.trestle.operations.certificates.usage.CertificateUse;
 import org.trestle.operations.diagnostics.alarms.CertificateAlarms;
+import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.query.ClusterQuery;
@@ -54,9 +58,21 @@ public final class CertificateCapability {
                     CertificateAlarms.CERTIFICATE_NOT_RENEWED,
                     Layer.CERTIFICATE,
                     "A renewed certificate could not be obtained or loaded. The previous certificate remains in use.")
+            .contacts((node, parts) -> acmeContact(node))
             .build();
 
     private CertificateCapability() {}
+
+    private static Stream<String> acmeContact(NodeContext node) {
+        try {
+            AcmeConfig acme = AcmeConfig.read(node.options());
+            return acme.enabled()
+                    ? Stream.of("the certificate authority " + acme.directory() + ", and orders certificates")
+                    : Stream.empty();
+        } catch (ConfigurationException invalid) {
+            throw new IllegalStateException("the node has started with these options", invalid);
+        }
+    }
 
     /**
      * @param uses supplies the certificates that this node uses

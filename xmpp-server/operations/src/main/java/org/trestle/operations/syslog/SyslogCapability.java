@@ -21,6 +21,8 @@ public final class SyslogCapability {
                     LogLimiter.LOG_INFO_LINES,
                     LogLimiter.LOG_DEBUG_LINES,
                     PeerLogLimiter.PEER_LOG_LINES))
+            .contacts((node, syslog) -> syslog.senders().stream()
+                    .map(sender -> "the syslog server " + sender.server().host()))
             .build();
 
     private SyslogCapability() {}

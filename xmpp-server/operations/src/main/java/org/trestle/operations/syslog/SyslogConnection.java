@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.runtime.settings.LocalSyslogSettings.Server;
 import org.trestle.runtime.settings.LocalSyslogSettings.Transport;
@@ -29,6 +30,7 @@ interface SyslogConnection extends Closeable {
     default void check() throws IOException {}
 
     static SyslogConnection open(Server server) throws IOException {
+        OutboundGate.requireOpen();
         InetAddress address = InetAddress.getByName(server.host());
         InetSocketAddress target = new InetSocketAddress(address, server.port());
         if (server.transport() == Transport.UDP) {

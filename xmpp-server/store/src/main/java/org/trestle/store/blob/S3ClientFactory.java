@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.OutboundGate;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -62,6 +63,7 @@ final class S3ClientFactory {
 
     /** @param tls null uses the host's trust store */
     static S3Client create(S3Location location, @Nullable SSLSocketFactory tls) throws IOException {
+        OutboundGate.requireOpen();
         SdkHttpClient http = http(tls);
         return configure(S3Client.builder(), location)
                 .httpClient(http)
@@ -94,6 +96,7 @@ final class S3ClientFactory {
                 new AbortableTlsSocketFactory(tls != null ? tls : HttpsURLConnection.getDefaultSSLSocketFactory());
         return UrlConnectionHttpClient.create(uri -> {
             try {
+                OutboundGate.requireOpen();
                 HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
                 if (connection instanceof HttpsURLConnection secure) {
                     secure.setSSLSocketFactory(sockets);

@@ -2,6 +2,7 @@ package org.trestle.feature.calls.history;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
@@ -9,6 +10,7 @@ import org.trestle.admin.capability.StoredSecret;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.feature.calls.admin.CallsCapability;
+import org.trestle.net.outbound.WebhookUrl;
 
 /** Registers the records of calls and their webhook with the node. */
 public final class CallHistoryCapability {
@@ -27,6 +29,11 @@ public final class CallHistoryCapability {
                     "call-webhook",
                     "run \"call webhook set <url> --new-secret\", with a new URL if that contains a token",
                     CallWebhook.TABLE))
+            .contacts((node, parts) -> Stream.ofNullable(
+                            CallWebhook.of(node.cluster().tables()))
+                    .map(webhook -> "the webhook for calls at "
+                            + WebhookUrl.of(webhook.url()).host()
+                            + ", and sends the events that were undelivered in the backup"))
             .build();
 
     private CallHistoryCapability() {}

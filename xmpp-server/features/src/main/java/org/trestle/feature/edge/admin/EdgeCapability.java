@@ -36,6 +36,9 @@ public final class EdgeCapability {
             .alarm(
                     EdgeAlarms.EDGE_DRAINING,
                     "An operator has drained an edge, and it does not accept new clients. `about` is the edge.")
+            .contacts((node, parts) -> parts.commands().store().edges().stream()
+                    .map(edge -> "the edge " + edge.name() + " (" + edge.endpoint()
+                            + "), which stays with the original cluster if that still accepts clients"))
             .build();
 
     private EdgeCapability() {}

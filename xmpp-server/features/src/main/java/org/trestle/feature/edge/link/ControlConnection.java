@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.feature.edge.EdgeRecord;
@@ -55,6 +56,10 @@ final class ControlConnection extends SimpleChannelInboundHandler<ControlMessage
 
     /** Connects to the edge proxy and sends {@code greeting} as the first message. */
     void open(EventLoop loop, EdgeRecord edge, ControlMessage greeting) {
+        if (OutboundGate.isClosed()) {
+            end(new LinkFailure(LinkFailure.Kind.TRIAL, "is not opened: " + OutboundGate.REFUSAL));
+            return;
+        }
         ChannelFuture connecting = bootstrap(loop)
                 .option(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,

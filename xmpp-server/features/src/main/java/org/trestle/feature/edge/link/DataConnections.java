@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.feature.edge.EdgeRecord;
@@ -56,7 +57,10 @@ final class DataConnections {
      * @param declined runs on any thread if the client will not be served
      */
     void dial(EdgeRecord edge, ControlMessage.Open request, Runnable declined) {
-        if (!clients.isAccepting() || dialing.get() >= MAX_DIALING || open.size() + dialing.get() >= MAX_CLIENTS) {
+        if (OutboundGate.isClosed()
+                || !clients.isAccepting()
+                || dialing.get() >= MAX_DIALING
+                || open.size() + dialing.get() >= MAX_CLIENTS) {
             declined.run();
             return;
         }

@@ -268,7 +268,7 @@ public final class EdgeLinks implements AutoCloseable {
         return switch (kind) {
             case REFUSED, TIMED_OUT -> "; " + kind.remedy();
             case WRONG_KEY, BROKEN -> "; check the address and the port";
-            case REJECTED, FOREIGN -> "";
+            case REJECTED, FOREIGN, TRIAL -> "";
         };
     }
 

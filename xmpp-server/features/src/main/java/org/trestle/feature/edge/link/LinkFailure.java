@@ -26,6 +26,7 @@ public record LinkFailure(Kind kind, String description) {
         REJECTED("enroll the edge again under the same name, with a new token"),
         FOREIGN(
                 "if this cluster is a copy of that one or has left it, remove the edge here; if it replaces that one, run \"trestle edge init --reset\" on the edge's host, and add the edge again under the same name"),
+        TRIAL("nothing is wrong, because a trial must not get the users of the edge"),
         BROKEN("see the edge's log (journalctl -u trestle-edge); the node dials again every second");
 
         private final String remedy;

@@ -12,6 +12,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -22,6 +23,7 @@ import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationAdminOperations;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.link.OutboundLinks;
+import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.federation.stream.FederationTls;
 import org.trestle.net.SniKeyManager;
@@ -53,6 +55,9 @@ public final class FederationCapability {
                     "Stanzas exchanged with other servers, and connections to and from them, by `event`.")
             .metric("federation.streams", "Authenticated streams with other servers.")
             .limits(() -> List.of(OutboundLinks.FEDERATION_QUEUES, OutboundLinks.FEDERATION_LINKS))
+            .contacts((node, parts) -> new FederationStore(node.cluster().tables()).mode() == FederationMode.OFF
+                    ? Stream.empty()
+                    : Stream.of("other XMPP servers, in the name of its domains"))
             .build();
 
     private FederationCapability() {}

@@ -25,6 +25,7 @@ import org.trestle.feature.jitsi.permissions.PermissionsService;
 import org.trestle.feature.jitsi.polls.PollService;
 import org.trestle.feature.jitsi.speakerstats.SpeakerStatsService;
 import org.trestle.feature.jitsi.token.TokenMechanisms;
+import org.trestle.feature.jitsi.token.TokenSettings;
 import org.trestle.feature.muc.MucFeature;
 import org.trestle.feature.turn.TurnAdminOperations;
 
@@ -74,6 +75,9 @@ public final class JitsiCapability {
                     SharedNicknameAlarms.TYPE,
                     "Several running videobridges, Jibris or Jigasis have the same nickname, so the focus uses only one. `about` is their occupant JID in the brewery room.")
             .limits(() -> List.of(JitsiServiceDispatcher.MEETING_DATA_BYTES, FileTokenIssuer.MEETING_FILE_TOKENS))
+            .contacts((node, parts) -> TokenSettings.domainsWithKeyServer(
+                            node.cluster().tables())
+                    .map(domain -> "the key server for the Jitsi tokens of " + domain))
             .build();
 
     private JitsiCapability() {}

@@ -87,6 +87,13 @@ public record TokenSettings(
                                 readList(in)));
     }
 
+    public static Stream<String> domainsWithKeyServer(Tables tables) {
+        return tables.rows(TABLE).stream().map(Row::key).filter(domain -> {
+            TokenSettings settings = of(tables, domain);
+            return settings != null && settings.proof == KeyType.KEY_SERVER;
+        });
+    }
+
     private static List<String> readList(DataInputStream in) throws IOException {
         List<String> values = new ArrayList<>();
         for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {

@@ -30,10 +30,12 @@ import org.shredzone.acme4j.challenge.TokenChallenge;
 import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
 import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
+import org.shredzone.acme4j.exception.AcmeNetworkException;
 import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.shredzone.acme4j.exception.AcmeServerException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.ServerIdentity;
 import org.trestle.operations.certificates.acme.AcmeStore.FinalizedOrder;
@@ -84,7 +86,10 @@ final class AcmeOrder {
         this.dependencies = dependencies;
     }
 
-    static Session session(AcmeConfig config) {
+    static Session session(AcmeConfig config) throws AcmeNetworkException {
+        if (OutboundGate.isClosed()) {
+            throw new AcmeNetworkException(new IOException(OutboundGate.REFUSAL));
+        }
         Session session = new Session(config.directory());
         session.networkSettings().setTimeout(REQUEST_TIMEOUT);
         session.networkSettings().setProxySelector(ProxySelector.getDefault());

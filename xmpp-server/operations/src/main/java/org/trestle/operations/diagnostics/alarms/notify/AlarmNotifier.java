@@ -298,6 +298,10 @@ public final class AlarmNotifier implements AutoCloseable {
         }
     }
 
+    List<String> destinations() {
+        return channels.stream().map(NotificationChannel::name).toList();
+    }
+
     /** Sends a test notification on each channel. It blocks. */
     List<TestResult> test() {
         List<TestResult> answers = new ArrayList<>();

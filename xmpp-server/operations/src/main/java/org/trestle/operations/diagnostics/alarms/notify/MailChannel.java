@@ -16,6 +16,7 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.OutboundGate;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;
 
@@ -30,6 +31,7 @@ record MailChannel(Mail config) implements NotificationChannel {
 
     @Override
     public String send(AlarmNotification notice) throws IOException {
+        OutboundGate.requireOpen();
         Session session = Session.getInstance(properties());
         try (SMTPTransport transport = (SMTPTransport) session.getTransport("smtp")) {
             MimeMessage message = new MimeMessage(session);

@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms.notify;
 
-
 import java.util.List;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
@@ -14,6 +13,8 @@ public final class NotificationCapability {
             .install((node, parts) -> node.hooks().addSecrets(parts::secrets))
             .options(NotificationConfig.REFERENCE, NotificationConfig::read)
             .liveTable("alarms-told", "It lists the alarms that have been sent. A restored cluster must send its own.")
+            .contacts((node, parts) ->
+                    parts.notifier().destinations().stream().map(name -> "the recipients of its alarms (" + name + ")"))
             .build();
 
     private NotificationCapability() {}
