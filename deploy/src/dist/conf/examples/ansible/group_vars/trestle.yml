@@ -1,6 +1,9 @@
 # How often the playbook asks a node whether it works, at intervals of 3 s.
 trestle_retries: 60
 
+# How long each restart waits for the calls that its node relays, such as 1h. It ends those that remain, and says how many.
+trestle_drain: 60s
+
 # This file exists once the cluster has been formed.
 trestle_formed_record: "{{ inventory_file }}.formed"
 

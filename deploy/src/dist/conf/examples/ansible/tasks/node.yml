@@ -60,7 +60,7 @@
   register: newer
   changed_when: false
 
-- name: Restart the node in its turn
-  ansible.builtin.command: trestle node restart
+- name: Restart the node in its turn, and end the relayed calls that outlast {{ trestle_drain | default("60s") }}
+  ansible.builtin.command: trestle node restart --drain {{ trestle_drain | default("60s") }}
   register: restart
   when: not ansible_check_mode and (newer.stdout != "" or "incompleteHere" in works.stdout)

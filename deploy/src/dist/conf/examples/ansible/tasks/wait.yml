@@ -5,3 +5,7 @@
   retries: "{{ trestle_retries }}"
   delay: 3
   changed_when: false
+
+- name: Report the relayed calls that have ended
+  ansible.builtin.debug: {msg: "{{ restart.stdout }}. To wait longer for such calls, raise trestle_drain."}
+  when: restart is defined and restart.stdout | default('') is search('relayed call')

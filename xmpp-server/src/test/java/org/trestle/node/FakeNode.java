@@ -642,7 +642,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.commands(
                 drains,
                 RestartSlotCommands.definitions(),
-                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, request -> {}, () -> true, List::of));
+                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, () -> {}, () -> true, List::of));
         fakes.commands(drains, SiteDrainCommands.definitions(), new SiteDrainCommands(siteDrain));
     }
 

@@ -56,7 +56,7 @@ public final class RestartSlotCommands implements Subsystem {
     /** Throws if the node could not start again. May block. */
     @FunctionalInterface
     public interface StartCheck {
-        void require(ConsoleRequest request) throws ConsoleException;
+        void require() throws ConsoleException;
     }
 
     private final RestartMonitor monitor;
@@ -135,7 +135,7 @@ public final class RestartSlotCommands implements Subsystem {
     private Confirmation take(ConsoleRequest request) throws ConsoleException {
         Duration timeout = request.has(WAIT) ? DrainCommands.time(request.option(WAIT)) : null;
         if (purpose(request) == Purpose.RESTART) {
-            startCheck.require(request);
+            startCheck.require();
         }
         RestartSlotRequest waiting = new RestartSlotRequest(
                 slot, cluster, timers, purpose(request), verifier::workingServices, timeout, request::progress);

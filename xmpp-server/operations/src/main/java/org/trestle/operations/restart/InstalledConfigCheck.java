@@ -11,7 +11,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.protocol.json.Json;
-import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -37,11 +36,15 @@ public record InstalledConfigCheck(
         return new InstalledConfigCheck(System.getProperty("trestle.home"), arguments, System.getenv(), List.of());
     }
 
-    /** Throws if the check fails. A check that cannot run proves nothing, so it causes only a warning. Blocks. */
-    public void require(ConsoleRequest request) throws ConsoleException {
+    /** Throws if the check fails or cannot run. A node without a file has nothing to check. Blocks. */
+    public void require() throws ConsoleException {
         Path config = arguments.config();
-        if (home == null || config == null) {
+        if (config == null) {
             return;
+        }
+        if (home == null) {
+            throw notChecked(
+                    new IOException("bin/trestle has not started the node, so the installed release is unknown"));
         }
         List<String> shell = new ArrayList<>(userPrefix);
         shell.addAll(List.of("/bin/sh", "-s"));
@@ -51,8 +54,7 @@ public record InstalledConfigCheck(
         try {
             check = Subprocess.run(builder, script(home, config), TIMEOUT);
         } catch (IOException failure) {
-            request.progress("WARNING: the configuration was not checked: " + failure.getMessage());
-            return;
+            throw notChecked(failure);
         }
         if (check.exit() != 0) {
             Map<String, @Nullable Object> result = Json.read(check.lastLine());
@@ -62,6 +64,14 @@ public record InstalledConfigCheck(
                             + "--force. \"trestle config check\" fails: "
                             + (result == null ? check.output().replace('\n', ' ') : result.get("error")));
         }
+    }
+
+    static ConsoleException notChecked(IOException reason) {
+        return new ConsoleException(
+                ErrorCategory.CONFLICT,
+                "this node keeps running, because its configuration could not be checked: " + reason.getMessage()
+                        + ". Run \"trestle config check\" yourself as the node's user, and then add --force",
+                reason);
     }
 
     /** The variables are set by the script, because they may be secret, and must not affect a program that runs as root. */

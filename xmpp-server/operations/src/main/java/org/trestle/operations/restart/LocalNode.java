@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -69,8 +70,21 @@ final class LocalNode implements RestartTarget {
     }
 
     @Override
-    public void execute(String command) throws ConsoleException {
-        call(data, command, Programs.utf8(FileDescriptor.err));
+    public String execute(String command) throws ConsoleException {
+        ByteArrayOutputStream shown = new ByteArrayOutputStream();
+        call(data, command, new FilterOutputStream(Programs.utf8(FileDescriptor.err)) {
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                out.write(bytes, offset, length);
+                shown.write(bytes, offset, length);
+            }
+        });
+        return shown.toString(UTF_8);
     }
 
     private static Map<String, @Nullable Object> call(Path data, String command, OutputStream progress)
@@ -100,9 +114,9 @@ final class LocalNode implements RestartTarget {
     @Override
     public void checkConfiguration() throws ConsoleException {
         try {
-            RunningProcess.in(data).configCheck().require(request);
+            RunningProcess.in(data).configCheck().require();
         } catch (IOException unknown) {
-            request.progress("WARNING: the configuration was not checked: " + unknown.getMessage());
+            throw InstalledConfigCheck.notChecked(unknown);
         }
     }
 

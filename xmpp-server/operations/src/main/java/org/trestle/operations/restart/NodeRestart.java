@@ -29,6 +29,11 @@ final class NodeRestart {
     private static final String TAKE = "node restart-slot take";
     private static final String SLOT_STATUS = "node restart-slot status";
 
+    /** With this warning, release 1.5.0 takes the slot although it could not start its check, as after an update of Java. */
+    private static final String NOT_CHECKED = "the configuration was not checked";
+
+    private static final String DRAIN_CONTINUES = ". The drain continues";
+
     /** What {@code xmpp cluster status} says about the node. */
     private record Member(Map<?, ?> fields, boolean alone, boolean serves) {
         String name() {
@@ -64,7 +69,7 @@ final class NodeRestart {
         String take = TAKE
                 + (request.has(FORCE) ? " " + FORCE : "")
                 + (request.has(WAIT) ? " " + WAIT + " " + time(WAIT, "") : "");
-        String drain = "node drain --wait " + time(DRAIN, "60s");
+        String drainTime = time(DRAIN, "60s");
         Member before = member();
         request.progress("checking the configuration");
         String slotHelp = slotHelp(before);
@@ -72,16 +77,39 @@ final class NodeRestart {
         if (!slotHelp.contains("--unconditional") && !request.has(FORCE)) {
             node.checkConfiguration();
         }
+        long endedCalls;
         try {
             if (!slotHelp.isEmpty()) {
-                prepare(before, take, drain);
+                prepare(before, take, drainTime);
+            }
+            endedCalls = relayedCalls(before);
+            if (endedCalls > 0) {
+                request.progress("WARNING: the restart ends " + callsText(endedCalls));
             }
             restart(before);
         } catch (ConsoleException failure) {
             cancel();
             throw failure;
         }
-        return verify(before);
+        return Confirmation.of(
+                verify(before) + (endedCalls > 0 ? ". The restart has ended " + callsText(endedCalls) : ""));
+    }
+
+    /** A node that cannot count its calls may be the one that most needs a restart, so that is no obstacle. */
+    private long relayedCalls(Member member) {
+        try {
+            return !member.is("witness") && node.query("node status").get("allocations") instanceof Number count
+                    ? count.longValue()
+                    : 0;
+        } catch (ConsoleException unknown) {
+            request.progress(
+                    "WARNING: the restart ends any relayed calls, which cannot be counted: " + unknown.getMessage());
+            return 0;
+        }
+    }
+
+    private static String callsText(long count) {
+        return count + (count == 1 ? " relayed call" : " relayed calls");
     }
 
     private String time(String option, String fallback) throws ConsoleException {
@@ -106,14 +134,14 @@ final class NodeRestart {
         }
     }
 
-    private void prepare(Member member, String take, String drain) throws ConsoleException {
+    private void prepare(Member member, String take, String drainTime) throws ConsoleException {
         Map<String, @Nullable Object> slot = node.query(SLOT_STATUS);
         boolean isRepair = request.has(FORCE) || slot.containsKey("incompleteHere");
         if (slot.containsKey("blocked") && !isRepair && !request.has(WAIT)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, member.name() + " was not restarted, because " + slot.get("blocked"));
         }
-        node.execute(take);
+        String progress = node.execute(take);
         List<String> steps = new ArrayList<>();
         boolean drains = !member.alone() && member.serves() && !member.is("witness");
         if (drains && !member.is("draining")) {
@@ -124,16 +152,36 @@ final class NodeRestart {
             steps.add("node restart-slot release");
         }
         undo.set(steps);
+        checkIfSkipped(progress);
         if (drains) {
-            request.progress("this node has its turn; draining it");
-            try {
-                node.execute(drain);
-            } catch (ConsoleException incomplete) {
-                request.progress("WARNING: the drain is incomplete: " + incomplete.getMessage());
-            }
+            drain(member, drainTime);
             // Another node may have failed during the drain.
             requireNotCanceled();
-            node.execute(take);
+            checkIfSkipped(node.execute(take));
+        }
+    }
+
+    private void checkIfSkipped(String progress) throws ConsoleException {
+        if (progress.contains(NOT_CHECKED)) {
+            request.progress("checking the configuration in place of the node");
+            node.checkConfiguration();
+        }
+    }
+
+    private void drain(Member member, String time) throws ConsoleException {
+        request.progress("this node has its turn; draining it");
+        long calls = relayedCalls(member);
+        if (calls > 0) {
+            request.progress("this node has " + callsText(calls) + ", and the restart ends those that remain after "
+                    + time + ". To wait longer, interrupt this command, and run \"trestle node restart --drain 1h\"");
+        }
+        try {
+            node.execute("node drain --wait " + time);
+        } catch (ConsoleException incomplete) {
+            String reason = String.valueOf(incomplete.getMessage());
+            int advice = reason.indexOf(DRAIN_CONTINUES); // The restart ends the drain.
+            request.progress(
+                    "WARNING: the drain is incomplete: " + (advice < 0 ? reason : reason.substring(0, advice)));
         }
     }
 
@@ -176,7 +224,7 @@ final class NodeRestart {
         return member.name().equals(node.query(SLOT_STATUS).get("holder"));
     }
 
-    private Confirmation verify(Member before) throws ConsoleException {
+    private String verify(Member before) throws ConsoleException {
         request.progress("verifying that the node serves, and has lost no service");
         require(
                 "has stopped, but does not serve again",
@@ -189,12 +237,12 @@ final class NodeRestart {
         String restarted =
                 after.name() + " has restarted with version " + after.fields().get("version");
         if (!after.serves()) {
-            return Confirmation.of(restarted + ". As before, it has no quorum; run \"xmpp cluster status\"");
+            return restarted + ". As before, it has no quorum; run \"xmpp cluster status\"";
         }
         require("serves, but its restart is incomplete", await(STEP_TIMEOUT, this::lostService));
         boolean isCatchingUp = await(STEP_TIMEOUT, () -> holdsSlot(after) ? "" : null) != null;
-        return Confirmation.of(restarted + ", serves, and has lost no service"
-                + (isCatchingUp ? ". The next node gets its turn when the replicas are complete" : ""));
+        return restarted + ", serves, and has lost no service"
+                + (isCatchingUp ? ". The next node gets its turn when the replicas are complete" : "");
     }
 
     private @Nullable String lostService() throws ConsoleException {

@@ -11,18 +11,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.runtime.console.ConsoleRequest;
-import org.trestle.runtime.console.RecordingTerminal;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** A script stands for the installed launcher. */
 final class InstalledConfigCheckTest {
-    private final RecordingTerminal terminal = new RecordingTerminal();
-
     @TempDir
     Path home;
 
@@ -35,7 +32,7 @@ final class InstalledConfigCheckTest {
                         new Programs.Arguments(Path.of("/etc/kim's.conf"), Path.of("/srv/a b")),
                         Map.of("SITE", "it's $HOME", "TRESTLE_JAVA_OPTS", "-Xms8g", "no.name", ""),
                         List.of(userPrefix))
-                .require(new ConsoleRequest(List.of(), Map.of(), terminal));
+                .require();
     }
 
     @Test
@@ -57,10 +54,19 @@ final class InstalledConfigCheckTest {
         assertTrue(message.contains(reason), message);
     }
 
-    /** After an update of Java, a running node may be unable to start any process, and must be restarted all the more. */
     @Test
-    void aCheckThatCannotStartRefusesNothing() throws Exception {
-        check("exit 1", home.resolve("missing").toString());
-        assertTrue(terminal.shown().startsWith("WARNING: the configuration was not checked"), terminal::shown);
+    void aCheckThatCannotStartIsARefusal() {
+        assertNotChecked(() -> check("exit 0", home.resolve("missing").toString()));
+    }
+
+    @Test
+    void aCheckWithoutAnInstallationIsARefusal() {
+        assertNotChecked(
+                new InstalledConfigCheck(null, new Programs.Arguments(home, null), Map.of(), List.of())::require);
+    }
+
+    private static void assertNotChecked(Executable check) {
+        String message = assertThrows(ConsoleException.class, check).getMessage();
+        assertTrue(message.contains("could not be checked") && message.endsWith("add --force"), message);
     }
 }

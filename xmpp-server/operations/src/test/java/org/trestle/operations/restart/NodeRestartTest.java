@@ -1,6 +1,7 @@
 package org.trestle.operations.restart;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,8 +34,11 @@ final class NodeRestartTest implements RestartTarget {
     private int interruptedStep;
     private boolean stops = true;
     private boolean stopped;
-    private final NodeRestart restart =
-            new NodeRestart(this, new ConsoleRequest(List.of(), options, new RecordingTerminal()));
+    private String progressOfTake = "";
+    private int calls;
+    private int callsAfterDrain;
+    private final RecordingTerminal terminal = new RecordingTerminal();
+    private final NodeRestart restart = new NodeRestart(this, new ConsoleRequest(List.of(), options, terminal));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -79,6 +83,43 @@ final class NodeRestartTest implements RestartTarget {
         failingStep = 2;
         restart.run();
         assertTrue(stopped);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 2, 2 relayed calls", "1, 1, 1 relayed call"})
+    void theRelayedCallsThatEndAreCountedBeforehandAndInTheResult(int before, int left, String ended) throws Exception {
+        calls = before;
+        callsAfterDrain = left;
+
+        String result = restart.run().lines().get(0);
+
+        assertTrue(result.endsWith("The restart has ended " + ended), result);
+        String shown = terminal.shown();
+        assertTrue(
+                shown.matches("(?s).*has " + before + " relayed call.*--drain 1h.*the restart ends " + ended
+                        + "\n.*restarting a.*"),
+                shown);
+        assertFalse(shown.contains("The drain continues"), shown);
+    }
+
+    @Test
+    void callsThatEndDuringTheDrainAreNotReportedAsEnded() throws Exception {
+        calls = 2;
+        assertTrue(restart.run().lines().get(0).endsWith("has lost no service"));
+    }
+
+    @Test
+    void aStandaloneNodeCountsItsCallsToo() throws Exception {
+        peers = peers.replace(",{'id':'2'}", "");
+        calls = 2;
+        assertTrue(restart.run().lines().get(0).endsWith("has ended 2 relayed calls"));
+    }
+
+    @Test
+    void aCheckThatThePreviousReleaseHasSkippedIsRunInItsPlace() {
+        progressOfTake = "WARNING: the configuration was not checked: Failed to exec spawn helper";
+        failingStep = 2;
+        assertFails("step 2", "take, check, undrain, release");
     }
 
     @Test
@@ -135,6 +176,8 @@ final class NodeRestartTest implements RestartTarget {
                 throw new ConsoleException("unknown command");
             }
             json = "{'text':'" + help + "'}";
+        } else if (command.equals("node status")) {
+            json = "{'allocations':" + calls + "}";
         } else if (command.endsWith("status")) {
             json = slot;
         } else {
@@ -144,7 +187,7 @@ final class NodeRestartTest implements RestartTarget {
     }
 
     @Override
-    public void execute(String command) throws ConsoleException {
+    public String execute(String command) throws ConsoleException {
         steps.add(command.replaceFirst("node (restart-slot )?", ""));
         if (steps.size() == failingStep) {
             throw new ConsoleException("step " + failingStep);
@@ -153,6 +196,13 @@ final class NodeRestartTest implements RestartTarget {
             restart.cancel();
         }
         slot = command.contains("take") ? HELD : slot;
+        if (command.startsWith("node drain")) {
+            calls = callsAfterDrain;
+            if (calls > 0) {
+                throw new ConsoleException("a is not empty. The drain continues; see its status");
+            }
+        }
+        return command.contains("take") ? progressOfTake : "";
     }
 
     @Override

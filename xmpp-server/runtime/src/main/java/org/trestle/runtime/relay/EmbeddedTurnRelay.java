@@ -18,6 +18,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.network.HostNetworkReader;
@@ -45,6 +47,8 @@ import org.trestle.turn.relay.RelaySettings;
 
 /** The TURN relay that runs in this process, with the addresses and ports of a {@link RelayAddressPlan}. Thread-safe. */
 public final class EmbeddedTurnRelay {
+    private static final Logger log = LoggerFactory.getLogger(EmbeddedTurnRelay.class);
+
     /** Bounds the former addresses of relayed ports, which a changing public address would accumulate. */
     private static final int MAX_RELAYED_ADDRESSES = 16;
 
@@ -295,7 +299,10 @@ public final class EmbeddedTurnRelay {
     }
 
     public CompletionStage<Void> stop(String reason) {
-
+        int calls = quotas().total();
+        if (calls > 0) {
+            log.warn("stopping the TURN relay ends {} relayed call{}: {}", calls, calls == 1 ? "" : "s", reason);
+        }
         return server.stop(reason);
     }
 }
