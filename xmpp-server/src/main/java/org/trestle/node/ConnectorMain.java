@@ -5,8 +5,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.bridge.connector.ConnectorConfig;
@@ -18,6 +20,7 @@ import org.trestle.runtime.config.LimitOptions;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.config.Options;
 import org.trestle.runtime.logs.Logs;
+import org.trestle.runtime.process.InstalledSoftware;
 import org.trestle.runtime.process.Programs;
 import org.trestle.runtime.process.ReloadHandler;
 import org.trestle.runtime.process.SecretFileCheck;
@@ -45,7 +48,7 @@ public final class ConnectorMain {
     private final Object lock = new Object();
     private final ConnectorService connector;
     private final ReloadHandler reloads;
-    private BuildInfo installed = BuildInfo.CURRENT;
+    private @Nullable String pendingUpdate;
 
     private ConnectorMain(Path file, Options options, ConnectorService connector) {
         this.connector = connector;
@@ -84,7 +87,6 @@ public final class ConnectorMain {
                 return 0;
             }
             Logs.set(logging);
-            openLibraries();
             ConnectorService connector = new ConnectorService(config, NodeListFile.defaultDirectory(file));
             String warning = SecretFileCheck.warning(file);
             if (warning != null) {
@@ -99,14 +101,6 @@ public final class ConnectorMain {
             Thread.currentThread().interrupt();
             return 1;
         }
-    }
-
-    /**
-     * Makes the class loader open every JAR, by searching for a resource that none has. It keeps them open, so that classes
-     * which are loaded after an upgrade of the package still come from the running version.
-     */
-    private static void openLibraries() {
-        ConnectorMain.class.getClassLoader().getResource("no-such-resource");
     }
 
     private void serve() throws ConfigurationException, InterruptedException {
@@ -140,27 +134,25 @@ public final class ConnectorMain {
 
     private void checkForUpgrade() {
         synchronized (lock) {
-            BuildInfo found = BuildInfo.installed();
-            if (!found.equals(installed)) {
-                installed = found;
-                log.warn("{}", versionStatus());
+            String found = InstalledSoftware.pendingUpdate();
+            if (!Objects.equals(found, pendingUpdate)) {
+                pendingUpdate = found;
                 reportStatus();
             }
         }
     }
 
     private String versionStatus() {
-        String running = BuildInfo.CURRENT.text() + " is running";
-        return installed.equals(BuildInfo.CURRENT)
-                ? running
-                : "restart pending: " + running + ", but " + installed.text()
-                        + " is installed; run \"systemctl restart trestle-connector\" when no call is in progress";
+        return pendingUpdate == null
+                ? BuildInfo.CURRENT.text() + " is running"
+                : "restart pending: " + pendingUpdate
+                        + "; run \"systemctl restart trestle-connector\" when no call is in progress";
     }
 
     private void reportStatus() {
         List<String> pending = reloads.state().pending();
         boolean reloadFailed = reloads.state().failure() != null;
-        connector.report(!installed.equals(BuildInfo.CURRENT) || !pending.isEmpty(), reloadFailed);
+        connector.report(pendingUpdate != null || !pending.isEmpty(), reloadFailed);
         SystemdNotifier.status((reloadFailed ? "the last reload has failed, see the log; " : "")
                 + (pending.isEmpty() ? "" : "restart pending for " + String.join(", ", pending) + "; ")
                 + versionStatus());

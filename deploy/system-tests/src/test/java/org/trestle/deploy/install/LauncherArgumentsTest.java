@@ -173,6 +173,19 @@ final class LauncherArgumentsTest {
         assertFalse(arguments.contains(""), "Java would take an empty argument for the main class");
     }
 
+    @ParameterizedTest
+    @CsvSource({"connector, 0, true", "connector, 2, true", "bridge, 2, true", "run, 0, true", "run, 2, false"})
+    void programsAreStartedWithoutAFileOfJavaUnlessANodeMayLackTheMemory(
+            String service, String overcommit, boolean forks) throws Exception {
+        Path mode = Files.writeString(home.resolve("overcommit"), overcommit + "\n");
+        Path launcher = home.resolve("bin/trestle");
+        executable(launcher, Files.readString(launcher).replace("/proc/sys/vm/overcommit_memory", mode.toString()));
+        Files.writeString(Files.createDirectory(home.resolve("lib")).resolve("bridge.libraries"), "./netty.jar");
+
+        assertEquals(
+                forks, javaArguments(service, "--config", "x").contains("-Djdk.lang.Process.launchMechanism=FORK"));
+    }
+
     @Test
     void theProgramsWithoutANodeRunUnderBothNames() throws Exception {
         program = "xmpp";

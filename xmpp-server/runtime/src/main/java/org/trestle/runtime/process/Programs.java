@@ -69,7 +69,9 @@ public final class Programs {
 
     /** Runs a service and ends the process. Neither its log nor its exit depends on the readers of its output. */
     public static void runAndExit(String[] words, Service service) {
+        OpenLibraries.keep();
         Logs.queueOutput();
+        InstalledSoftware.watch();
         onStop(() -> {}); // A signal can arrive before the service has registered its own task.
         ByteArrayOutputStream reason = new ByteArrayOutputStream();
         int exitCode = runOrFail(() -> service.run(

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.Subsystem;
 
-/** Checks the host: disk space, file descriptors and flush times. */
+/** Checks the host: disk space, file descriptors, flush times and the installed software. */
 public final class HostChecks implements Subsystem {
 
     private final Supplier<HostResources> machine;
@@ -24,7 +24,8 @@ public final class HostChecks implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() {
-        return Stream.concat(machine.get().findings().stream(), flushTimes.get().stream())
+        return Stream.of(machine.get().findings(), flushTimes.get(), InstallationChecks.ofThisProcess())
+                .flatMap(List::stream)
                 .toList();
     }
 }

@@ -21,8 +21,13 @@ import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationConfig.Security;
 
 /** Sends notifications by SMTP. A recipient that the server refuses does not affect the others. */
-record MailChannel(Mail config) implements NotificationChannel {
+record MailChannel(Mail config, Session session) implements NotificationChannel {
     private static final String TIMEOUT_MILLIS = "10000";
+
+    /** A new session opens the library's JARs by name, and an upgrade may delete them before the first notification. */
+    MailChannel(Mail config) {
+        this(config, Session.getInstance(new Properties()));
+    }
 
     @Override
     public String name() {
@@ -32,7 +37,7 @@ record MailChannel(Mail config) implements NotificationChannel {
     @Override
     public String send(AlarmNotification notice) throws IOException {
         OutboundGate.requireOpen();
-        Session session = Session.getInstance(properties());
+        session.getProperties().putAll(properties());
         try (SMTPTransport transport = (SMTPTransport) session.getTransport("smtp")) {
             MimeMessage message = new MimeMessage(session);
             message.setFrom(new InternetAddress(config.from()));
@@ -59,7 +64,7 @@ record MailChannel(Mail config) implements NotificationChannel {
                 throw new PartialDeliveryException(
                         SmtpErrors.refusedRecipients(refused) + "; the message was accepted only for "
                                 + String.join(", ", addresses(partial.getValidSentAddresses())),
-                        deferred.isEmpty() ? null : new MailChannel(config.withRecipients(deferred)),
+                        deferred.isEmpty() ? null : new MailChannel(config.withRecipients(deferred), session),
                         refused);
             }
             throw new IOException(SmtpErrors.describe(refused, config), refused);
