@@ -196,7 +196,7 @@ final class DialoguesTest {
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
             case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
-            case "the pool cb1 has a persistent room" -> new FakePool(node.cluster()).addEmptyRooms();
+            case "the pool cb1 has persistent rooms on media2" -> new FakePool(node.cluster()).addEmptyRooms("media2");
             case "alice is in a call of cb1" ->
                 node.cluster()
                         .directory()

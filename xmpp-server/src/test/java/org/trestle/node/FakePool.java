@@ -11,7 +11,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.PingHabit;
@@ -23,11 +25,10 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.handover.CallRecordStore;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
-import org.trestle.xmpp.placement.AddressHome;
-import org.trestle.xmpp.placement.AddressHomeStore;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacementStore;
 
@@ -59,12 +60,35 @@ final class FakePool {
         cluster.tables().watch("callbridge-drains", (before, after) -> CompletableFuture.runAsync(this::moveCalls));
     }
 
-    /** Leaves one room of each kind without participants. */
-    void addEmptyRooms() {
-        for (AddressHome.Protection each : AddressHome.Protection.values()) {
-            AddressHome home = AddressHome.of(Jid.of(each + "@" + DOMAIN), "media1", 0, timers.now());
-            await(new AddressHomeStore(cluster.tables()).putIfIdle(home.afterCall("media1", each, 0, timers.now())));
-        }
+    /** Leaves persistent rooms without participants, of which only the first has a complete record. */
+    void addEmptyRooms(String home) {
+        addRecord("complete", home, true, false);
+        addRecord("older", home, false, false);
+        addRecord("large", home, true, true);
+    }
+
+    /** Writes the row as release 1.5.0 does. */
+    private void addRecord(String room, String home, boolean isCreationSeen, boolean hasGaps) {
+        byte[] row = new VersionedEncoding(1).write(out -> {
+            out.writeUTF("instance/earlier");
+            out.writeBoolean(isCreationSeen);
+            out.writeBoolean(hasGaps);
+            out.writeBoolean(true);
+            out.writeUTF("alice@example.com");
+            // There are no fields, affiliations or requests.
+            out.write(new byte[5 * Integer.BYTES + Long.BYTES]);
+            out.writeUTF("instance/earlier");
+            out.writeUTF(home);
+            out.writeUTF("");
+            out.writeBoolean(true);
+            out.writeInt(0);
+            out.writeUTF("");
+            out.writeInt(0);
+        });
+        await(cluster.tables()
+                .commit(Change.of()
+                        .put(CallRecordStore.TABLE, DOMAIN + " " + room + " ", row)
+                        .build()));
     }
 
     /** Reports a lasting backlog for an instance. */

@@ -73,7 +73,7 @@ public final class Campaign {
         System.exit(totals.hasFailures() || lacksMechanisms ? 1 : 0);
     }
 
-    private static CampaignTotals run(Simulator simulator, long first, long count) throws IOException {
+    static CampaignTotals run(Simulator simulator, long first, long count) throws IOException {
         CampaignTotals totals = new CampaignTotals();
         long seed = first - 1;
         for (long done = 1; done <= count; done++) {

@@ -149,6 +149,7 @@ final class PoolScenario {
         awaitRest();
         if (callHabits.storage() != CallHabits.Storage.NONE) {
             workload.rooms().createRooms();
+            workload.members().createRooms();
         }
         for (int i = 0; i < EPISODES && world.problems().isEmpty(); i++) {
             workload.joinTogether();
@@ -164,6 +165,7 @@ final class PoolScenario {
             world.trace(() -> "the episode " + episode + " begins");
             run(episode, world.any(workload.instances()));
             awaitRest();
+            workload.members().checkThatRoomsOpen();
         }
         // The rooms and lines must also work after the last episode.
         workload.letUsersComeAndGo(true);
@@ -250,7 +252,8 @@ final class PoolScenario {
         String stream = victim.stream();
         fault.run();
         if (limit != null && isFast()) {
-            awaitOutcome(stays, stream, limit, hasHandover);
+            awaitOutcome(
+                    stays, stream, areNodesHealthy ? limit : remainingAfterElection(stays, stream, limit), hasHandover);
         }
         workload.letUsersComeAndGo(true);
         world.timers().advance(world.between(0, 8_000));
@@ -258,13 +261,32 @@ final class PoolScenario {
         victim.program().recover();
     }
 
+    /**
+     * Returns the time that is left for the calls of a failed machine. If the election takes so long that a surviving node fences itself,
+     * the cluster has an outage, and the time begins again when the survivors serve.
+     */
+    private Duration remainingAfterElection(List<PoolWorkload.Stay> stays, String former, Duration limit) {
+        List<SimNode> survivors =
+                cluster.nodes().stream().filter(SimNode::isReady).toList();
+        BooleanSupplier isServing =
+                () -> survivors.stream().allMatch(each -> each.member().serving());
+        world.timers().advanceUntil(() -> haveLeft(stays, former) || !isServing.getAsBoolean(), limit);
+        if (isServing.getAsBoolean()) {
+            return Duration.ZERO;
+        }
+        injected.add("an election that fences the survivors");
+        await("the surviving nodes serve again", RECOVERY_TIME, isServing);
+        return limit;
+    }
+
+    private static boolean haveLeft(List<PoolWorkload.Stay> stays, String former) {
+        return stays.stream()
+                .allMatch(each ->
+                        !each.confirmedBy().equals(former) || !each.removal().isEmpty());
+    }
+
     private void awaitOutcome(List<PoolWorkload.Stay> stays, String former, Duration limit, boolean continues) {
-        await(
-                "ContinuityRule: " + stays + " leave " + former,
-                limit,
-                () -> stays.stream()
-                        .allMatch(each -> !each.confirmedBy().equals(former)
-                                || !each.removal().isEmpty()));
+        await("ContinuityRule: " + stays + " leave " + former, limit, () -> haveLeft(stays, former));
         for (PoolWorkload.Stay stay : stays) {
             if (continues ? !stay.removal().isEmpty() : !stay.removal().contains("<reason>")) {
                 world.fail("ContinuityRule: " + stay + " has got "
@@ -274,6 +296,7 @@ final class PoolScenario {
     }
 
     private void setDrain(PoolInstanceModel instance, Drain drain) {
+        workload.onDrain();
         commit(tables -> new BridgeDrains(tables).set(PoolWorkload.NAME, instance.name(), drain));
     }
 

@@ -82,11 +82,15 @@ public enum AddressUse {
 
     /** Returns whether an answer blames the bridge, and not the request or its sender. */
     public static boolean isFailure(Stanza answer) {
+        return hasCondition(answer, FAILURES);
+    }
+
+    static boolean hasCondition(Stanza answer, Set<String> conditions) {
         return answer.isError()
                 && answer.children().stream()
                         .filter(each -> each.name().equals("error"))
                         .flatMap(error -> error.children().stream())
-                        .anyMatch(condition -> FAILURES.contains(condition.name()));
+                        .anyMatch(condition -> conditions.contains(condition.name()));
     }
 
     public boolean beginsCall() {

@@ -53,11 +53,9 @@ public record AdmissionRequestStore(Cluster cluster) {
             out.writeUTF(admission.instance);
             out.writeUTF(admission.request);
         });
+        Precondition hasAccount = new Precondition.Exists(Sessions.ACCOUNTS, guest);
         return cluster.tables()
-                .commit(Change.of()
-                        .put(TABLE, guest, row)
-                        .require(new Precondition.Exists(Sessions.ACCOUNTS, guest))
-                        .build());
+                .commit(Change.of().put(TABLE, guest, row).require(hasAccount).build());
     }
 
     /** Returns the admission of an account to a bridge, or null if it needs none. */

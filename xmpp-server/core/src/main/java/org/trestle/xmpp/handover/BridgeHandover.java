@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -109,7 +110,7 @@ public final class BridgeHandover implements AutoCloseable {
     private final GuestReadmitter guests;
     private final CallJoinStore joins;
     private final Timers timers;
-    private final Cluster cluster;
+
     private final ConnectorLeases leases;
     private final Pools pools;
     private final FormerOwnerNotifier formerOwners;
@@ -133,29 +134,21 @@ public final class BridgeHandover implements AutoCloseable {
     /** @param hasHandover whether a domain belongs to a call bridge with that setting */
     public BridgeHandover(
             Pools pools, Endpoints endpoints, Predicate<String> hasHandover, Timers timers, MeterRegistry registry) {
-        this.cluster = pools.cluster();
+        Cluster cluster = pools.cluster();
         this.leases = pools.leases();
         this.pools = pools;
         this.timers = timers;
         instances = new BridgeInstances(pools, hasHandover);
-        guests = new GuestReadmitter(
-                new AdmissionRequestStore(cluster),
-                instances,
-                timers,
-                (connection, request) -> routing().sendFirst(connection, request, null),
-                registry);
+        guests = new GuestReadmitter(instances, (to, request) -> routing().sendFirst(to, request, null), registry);
         records = new CallRecordStore(cluster, instances, timers, registry);
         recorder = new CallRecorder(records, instances, timers);
-        protectedRooms = new ProtectedRoomGuard(
-                records, instances, recorder, (connection, stanza) -> routing().write(connection, stanza));
-        cleaner = new CallRecordCleaner(cluster, records, instances, leases, timers, this::isValid);
+        BiConsumer<ComponentConnectionEntry, Stanza> writer =
+                (to, stanza) -> routing().write(to, stanza);
+        protectedRooms = new ProtectedRoomGuard(records, instances, recorder, writer);
+        cleaner = new CallRecordCleaner(pools, records, instances, this::isValid);
         joins = new CallJoinStore(instances, guests);
-        fetcher = new JoinFetcher(cluster, endpoints, joins, timers, this::mayRepeat);
-        formerOwners = new FormerOwnerNotifier(
-                instances,
-                records,
-                endpoints,
-                (connection, departure) -> routing().write(connection, departure));
+        fetcher = new JoinFetcher(pools, endpoints, joins, this::mayRepeat);
+        formerOwners = new FormerOwnerNotifier(instances, records, endpoints, writer);
         subscriptions = List.of(
                 cluster.onServing(recorder::onServingChanged),
                 leases.onEnded(this::onLeaseEnded),
@@ -192,6 +185,7 @@ public final class BridgeHandover implements AutoCloseable {
         if (!closed) {
             timers.after(CallRecordCleaner.INTERVAL, this::clean);
             cleaner.run();
+            protectedRooms.askHomes();
         }
     }
 
@@ -213,10 +207,12 @@ public final class BridgeHandover implements AutoCloseable {
     }
 
     private void onPlaced(@Nullable CallPlacement placement) {
+        if (placement != null && placement.state() == CallPlacement.State.IDLE && routing != null) {
+            timers.after(Duration.ZERO, () -> protectedRooms.askHome(placement.call(), false));
+        }
         if (placement != null && !placement.formers().isEmpty() && routing != null) {
-            hold(
-                    placement.call(),
-                    BridgeInstances.idOf(placement.formers().get(0).session()));
+            String former = placement.formers().get(0).session();
+            hold(placement.call(), BridgeInstances.idOf(former));
             formerOwners.onMoved(placement);
             // The later changes of a placement only concern its state.
             if (placement.changed().equals(placement.since())) {
@@ -246,10 +242,8 @@ public final class BridgeHandover implements AutoCloseable {
     }
 
     private Takeover newTakeover(String domain, Lease.Holder holder) {
-        return new Takeover(
-                new Takeover.Services(cluster, records, instances, guests, fetcher, routing(), timers, this::isValid),
-                domain,
-                holder);
+        var services = new Takeover.Services(records, instances, guests, fetcher, routing(), timers, this::isValid);
+        return new Takeover(services, domain, holder);
     }
 
     private void onLeaseChanged(String address, Lease lease) {
@@ -361,12 +355,7 @@ public final class BridgeHandover implements AutoCloseable {
                     count,
                     Handover.TIMEOUT.toSeconds());
         }
-        routing()
-                .withdrawPresence(
-                        domain,
-                        (address, instance) -> BridgeInstances.isInstance(instance)
-                                ? !isValid(address, instance)
-                                : hasLostFirstOwner(address));
+        routing().withdrawPresence(domain, this::isLost);
     }
 
     /** Returns the presence that ends an instance's presence for a session. A participant's own says why it has left. Thread-safe. */
@@ -377,9 +366,11 @@ public final class BridgeHandover implements AutoCloseable {
     }
 
     /** Presence from before a bridge became a pool names no instance. It is that of its call's first owner. */
-    private boolean hasLostFirstOwner(Jid address) {
-        return pools.isPool(address.domain())
-                && !instances.leaseOf(address).history().isEmpty();
+    private boolean isLost(Jid address, String instance) {
+        return BridgeInstances.isInstance(instance)
+                ? !isValid(address, instance)
+                : pools.isPool(address.domain())
+                        && !instances.leaseOf(address).history().isEmpty();
     }
 
     private String reasonOfLoss(String domain) {

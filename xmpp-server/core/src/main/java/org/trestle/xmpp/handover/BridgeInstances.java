@@ -14,7 +14,6 @@ import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.Pools;
@@ -22,25 +21,14 @@ import org.trestle.xmpp.placement.Pools;
 /**
  * Identifies the successive instances that have the calls of a bridge. An instance is one session that has held the lease, and all nodes
  * give it the same ID. In a pool, the methods with an address answer from the {@link CallPlacement} of its call. Stateless and thread-safe.
+ *
+ * @param hasHandover whether a domain belongs to a call bridge with that setting
  */
-public final class BridgeInstances {
+public record BridgeInstances(Pools pools, Predicate<String> hasHandover) {
     /** Stands for a component whose instances are not told apart, and for a connection without a lease. */
     static final String NONE = "";
 
     private static final String ID_PREFIX = "instance/";
-
-    private final Cluster cluster;
-    private final ConnectorLeases leases;
-    private final Pools pools;
-    private final Predicate<String> hasHandover;
-
-    /** @param hasHandover whether a domain belongs to a call bridge with that setting */
-    BridgeInstances(Pools pools, Predicate<String> hasHandover) {
-        this.cluster = pools.cluster();
-        this.leases = pools.leases();
-        this.pools = pools;
-        this.hasHandover = hasHandover;
-    }
 
     /** Returns whether an ID is that of an instance, and not that of a client's session. */
     public static boolean isInstance(String id) {
@@ -58,8 +46,8 @@ public final class BridgeInstances {
                 + CallPlacement.withoutRepetition(instance.substring(ID_PREFIX.length()));
     }
 
-    Pools pools() {
-        return pools;
+    private Cluster cluster() {
+        return pools.cluster();
     }
 
     public boolean hasHandover(String domain) {
@@ -75,7 +63,9 @@ public final class BridgeInstances {
     @Nullable
     Binding bindingOf(Jid user) {
         String resource = user.resource();
-        return resource == null ? null : cluster.directory().binding(user.bare().toString(), resource);
+        return resource == null
+                ? null
+                : cluster().directory().binding(user.bare().toString(), resource);
     }
 
     boolean hasSessionEnded(Seat seat) {
@@ -86,7 +76,7 @@ public final class BridgeInstances {
     Lease leaseOf(Jid address) {
         return ReadSet.untracked(() -> {
             if (!pools.isPool(address.domain())) {
-                return leases.of(address.domain());
+                return pools.leases().of(address.domain());
             }
             CallPlacement placement = pools.placements().find(address);
             return placement == null ? Lease.UNUSED : pools.leaseOf(placement);
@@ -113,7 +103,7 @@ public final class BridgeInstances {
         if (!hasHandover(domain)) {
             return NONE;
         }
-        ComponentConnectionEntry active = cluster.directory().active(domain);
+        ComponentConnectionEntry active = cluster().directory().active(domain);
         return known(from).stream()
                 .filter(each -> active == null || each.equals(of(active)))
                 .findFirst()
@@ -142,7 +132,7 @@ public final class BridgeInstances {
             return null;
         }
         String session = sessionOf(domain, instance);
-        Lease lease = leases.of(domain, session);
+        Lease lease = pools.leases().of(domain, session);
         return lease.isHeldBy(session) ? lease.holder() : null;
     }
 
@@ -172,7 +162,7 @@ public final class BridgeInstances {
         if (pools.isPool(domain)) {
             return isInstance(instance) ? pools.connectionOf(sessionOf(domain, instance)) : null;
         }
-        ComponentConnectionEntry active = cluster.directory().active(domain);
+        ComponentConnectionEntry active = cluster().directory().active(domain);
         return active != null && of(active).equals(instance) ? active : null;
     }
 
@@ -182,15 +172,16 @@ public final class BridgeInstances {
 
     /** Completes when the nodes at which a bridge's stanzas can arrive have applied what this one has. It never fails. */
     CompletionStage<Void> appliedAtBridge(String domain) {
-        return cluster.tables()
-                .awaitAppliedEverywhere(node -> cluster.directory().attachments(domain).stream()
+        return cluster()
+                .tables()
+                .awaitAppliedEverywhere(node -> cluster().directory().attachments(domain).stream()
                         .anyMatch(each -> each.node().equals(node)))
                 .exceptionally(unavailable -> null);
     }
 
     /** Returns false if what was sent over a connection may have been lost with it. */
     boolean isListed(ComponentConnectionEntry connection) {
-        return cluster.directory().attachments(connection.domain()).contains(connection);
+        return cluster().directory().attachments(connection.domain()).contains(connection);
     }
 
     /** Returns when an instance has lost the call at an address, or null if it is not among the latest that have. */

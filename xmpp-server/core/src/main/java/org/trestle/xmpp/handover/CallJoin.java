@@ -45,7 +45,7 @@ record CallJoin(
                 : new CallJoin(join, earlier.instance, earlier.occupant, false);
     }
 
-    private static Element withoutHistory(Element request) {
+    static Element withoutHistory(Element request) {
         Element.Builder join = Element.of("x", MUC);
         request.children().stream().filter(each -> !each.is("history", MUC)).forEach(join::child);
         return join.child(Element.of("history", MUC).attribute("maxchars", "0").build())

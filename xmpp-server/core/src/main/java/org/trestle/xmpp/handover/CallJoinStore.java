@@ -46,10 +46,9 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
     @Override
     public @Nullable CompletionStage<?> prepare(UserSession session, Jid to) {
         // A pool's call may have no instance yet, so its queue does this.
-        ComponentConnectionEntry connection =
-                instances.hasHandover(to.domain()) && !instances.pools().isPool(to.domain())
-                        ? instances.connection(to)
-                        : null;
+        boolean isNeeded =
+                instances.hasHandover(to.domain()) && !instances.pools().isPool(to.domain());
+        ComponentConnectionEntry connection = isNeeded ? instances.connection(to) : null;
         CompletableFuture<?> answer =
                 connection == null ? null : guests.readmit(session.address().bareJid(), connection);
         return answer == null || answer.isDone() ? null : answer;

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.Pools;
@@ -54,7 +55,7 @@ final class CallRecord {
     /** The calls without a join, by their keys. Each has its own row. */
     final Map<String, DirectSession> directSessions = new LinkedHashMap<>();
 
-    /** The instance on which an {@link EmptyRoomRestoration} runs, and whether it has accepted each step that it has answered. */
+    /** The instance on which an {@link EmptyRoomRestoration} runs or has failed, and whether it has accepted each step that it has answered. */
     private String visited = BridgeInstances.NONE;
 
     final Map<String, Boolean> visitAnswers = new LinkedHashMap<>();
@@ -94,6 +95,33 @@ final class CallRecord {
         settings.keeper = CallPlacement.withoutRepetition(at);
         settings.keeperName = nameOfInstance.apply(at);
         settings.recreatedOn.remove(settings.keeperName);
+        beginVisit(BridgeInstances.NONE);
+    }
+
+    /** Returns whether an instance is, or has succeeded under the same name, the one that has last had the whole room. */
+    boolean isHome(String name) {
+        return !name.isEmpty() && name.equals(settings.keeperName);
+    }
+
+    /** Returns whether no other instance can get the room, or the latest attempt to give it to one has not succeeded. */
+    boolean isTiedToHome() {
+        return settings.hasGaps || !visited.isEmpty();
+    }
+
+    /** Notes the home's answer to {@link OwnerVisit#query}. A visit can have created the room, so the answer then proves nothing. */
+    void onRoomInfo(String at, Iq answer) {
+        if (isHome(nameOfInstance.apply(at)) && !isVisiting(at)) {
+            settings.outlastsCalls |= Muc.hasFeature(answer, "muc_persistent");
+            settings.isTemporary = Muc.hasFeature(answer, "muc_temporary")
+                    || (participants().isEmpty() && AddressUse.hasCondition(answer, Set.of("item-not-found", "gone")));
+        }
+    }
+
+    /** Only the instance that has the settings announces changes of them. Any other repeats what it is being given. */
+    void onAnnouncement(Element announcement, Jid recipient, String at) {
+        if (settings.keeper.equals(CallPlacement.withoutRepetition(at))) {
+            settings.onAnnouncement(announcement, recipient);
+        }
     }
 
     /** Notes that an instance has created the room for a restoration. */
@@ -120,11 +148,10 @@ final class CallRecord {
         }
     }
 
-    /** Notes that an instance has accepted the settings of the empty room. */
+    /** Notes that an instance has accepted the settings of the empty room, or needs none because it is the home. */
     void endVisit(String at) {
-        if (isVisiting(at)) {
+        if (isVisiting(at) || isHome(nameOfInstance.apply(at))) {
             setKeeper(at);
-            beginVisit(BridgeInstances.NONE);
         }
     }
 
@@ -362,8 +389,10 @@ final class CallRecord {
             seat.address = renamed == null ? seat.address : renamed;
             return;
         }
-        if (status.isBan()) {
-            settings.onAffiliation(user, "outcast");
+        if (!status.affiliationOfRemoval().isEmpty()) {
+            settings.onAffiliation(user, status.affiliationOfRemoval());
+
+            seat.grantedRole = "none";
         }
         if (seat.isAwaitedBy(at) || (seat.isPresent() && !isOpenAt(at))) {
             seat.refusedBy = at;
@@ -422,12 +451,10 @@ final class CallRecord {
     /** Returns false if the request is too large, or if all unanswered ones would exceed the limit. */
     private boolean addPending(String key, String text, int maxTotalChars) {
         int added = key.length() + text.length();
-        int total = added
-                + pending.entrySet().stream()
-                        .filter(each -> !each.getKey().equals(key))
-                        .mapToInt(
-                                each -> each.getKey().length() + each.getValue().length())
-                        .sum();
+        int total = added;
+        for (Map.Entry<String, String> each : pending.entrySet()) {
+            total += each.getKey().equals(key) ? 0 : (each.getKey() + each.getValue()).length();
+        }
         if (added > CallSettings.MAX_CHARS || total > maxTotalChars) {
             return false;
         }
@@ -453,14 +480,17 @@ final class CallRecord {
         if (!settings.isProtected() && participants().isEmpty()) {
             setKeeper(at);
         }
-        settings.accept(
-                requester,
-                query,
-                nickname -> participants().stream()
-                        .filter(each -> nickname.equals(each.address.resource()))
-                        .map(each -> each.user)
-                        .findFirst()
-                        .orElse(null));
+        settings.accept(requester, query, this::userOf);
+    }
+
+    /** Returns the participant with a nickname, or else the latest one whom a change of its affiliation has removed. */
+    private @Nullable Jid userOf(String nickname) {
+        return seats().stream()
+                .filter(each -> nickname.equals(each.address.resource()))
+                .filter(each -> each.isPresent() || each.grantedRole.equals("none"))
+                .max(Comparator.comparing(Seat::isPresent).thenComparingLong(each -> each.order))
+                .map(each -> each.user)
+                .orElse(null);
     }
 
     /** Forgets the unanswered requests unless one was sent after this time. */
@@ -484,12 +514,8 @@ final class CallRecord {
             out.writeUTF(each.getKey());
             out.writeUTF(each.getValue());
         }
-        for (Set<String> ids : List.of(accepted, refused)) {
-            out.writeInt(ids.size());
-            for (String id : ids) {
-                out.writeUTF(id);
-            }
-        }
+        CallSettings.writeTexts(out, accepted);
+        CallSettings.writeTexts(out, refused);
         if (hasHome) {
             settings.writeLocation(out);
             out.writeUTF(visited);
@@ -498,6 +524,7 @@ final class CallRecord {
                 out.writeUTF(each.getKey());
                 out.writeBoolean(each.getValue());
             }
+            settings.writeHints(out);
         }
     }
 
@@ -509,11 +536,8 @@ final class CallRecord {
         for (int left = in.readInt(); left > 0; left--) {
             record.pending.put(in.readUTF(), in.readUTF());
         }
-        for (Set<String> ids : List.of(record.accepted, record.refused)) {
-            for (int left = in.readInt(); left > 0; left--) {
-                ids.add(in.readUTF());
-            }
-        }
+        CallSettings.readTexts(in, record.accepted);
+        CallSettings.readTexts(in, record.refused);
         record.settings.keeper = CallPlacement.withoutRepetition(record.instance);
         if (in.available() > 0) {
             record.settings.readLocation(in);
@@ -521,6 +545,9 @@ final class CallRecord {
             for (int left = in.readInt(); left > 0; left--) {
                 record.visitAnswers.put(in.readUTF(), in.readBoolean());
             }
+        }
+        if (in.available() > 0) {
+            record.settings.readHints(in);
         }
         return record;
     }

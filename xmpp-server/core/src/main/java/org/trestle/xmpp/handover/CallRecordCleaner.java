@@ -5,16 +5,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.placement.AddressHome.Protection;
+import org.trestle.xmpp.placement.PoolInstance;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
@@ -23,12 +21,7 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  * @param isHeld whether the presence from an instance of a call is still valid
  */
 record CallRecordCleaner(
-        Cluster cluster,
-        CallRecordStore records,
-        BridgeInstances instances,
-        ConnectorLeases leases,
-        Timers timers,
-        BiPredicate<Jid, String> isHeld) {
+        Pools pools, CallRecordStore records, BridgeInstances instances, BiPredicate<Jid, String> isHeld) {
     static final Duration INTERVAL = Duration.ofSeconds(30);
 
     /** An instance that is still working this long after a stanza was sent to it has read that stanza. */
@@ -40,53 +33,55 @@ record CallRecordCleaner(
     private static final Duration RETENTION_WHEN_FULL = Duration.ofHours(1);
 
     void run() {
-        if (!cluster.serving()) {
+        if (!pools.cluster().serving()) {
             return;
         }
         Duration retention = records.size() > CallRecordStore.MAX_ROWS / 2 ? RETENTION_WHEN_FULL : RETENTION;
         for (CallRecord call : records.all("")) {
             ComponentConnectionEntry connection = instances.connection(call.call);
-            if (connection == null || connection.node().equals(cluster.self())) {
+            if (connection == null || connection.node().equals(pools.cluster().self())) {
                 records.update(call.call, current -> clean(current, retention));
             }
         }
-        records.idleRooms().stream()
+        records.addresses().stream()
                 .filter(this::hasNoHome)
                 .forEach(room -> records.update(room, current -> {
-                    if (hasNoHome(room) && current.settings().protection() != Protection.PERSISTENT) {
+                    boolean isIdle = current.seats().isEmpty() && current.directSessions.isEmpty();
+                    if (isIdle && hasNoHome(room) && current.settings().protection() != Protection.PERSISTENT) {
                         current.forgetSettings();
                     }
                 }));
     }
 
     private boolean hasNoHome(Jid room) {
-        return instances.pools().homes().find(room) == null
-                && instances.pools().placements().find(room) == null;
+        return pools.homes().find(room) == null && pools.placements().find(room) == null;
     }
 
     private void clean(CallRecord call, Duration retention) {
         String domain = call.call.domain();
         call.directSessions
                 .values()
-                .removeIf(each -> each.hasPeerGone(cluster)
-                        || each.hasExpired(timers.confirmedNow())
-                        || !instances.pools().isPool(domain)
+                .removeIf(each -> each.hasPeerGone(pools.cluster())
+                        || each.hasExpired(pools.timers().confirmedNow())
+                        || !pools.isPool(domain)
                         || (instances.ownLease(domain, each.instance()) == null
-                                && instances.pools().placements().find(call.call) == null));
+                                && pools.placements().find(call.call) == null));
         if (!instances.isEnabled(domain)) {
             call.seats().clear();
             return;
         }
         Lease lease = instances.leaseOf(call.call);
         Lease.Holder holder = lease.holder();
-        Instant now = timers.confirmedNow();
+        Instant now = pools.timers().confirmedNow();
         Instant readLimit = now.minus(READ_TIME);
-        List<String> working = instances.pools().isPool(domain)
-                ? leases.poolOf(domain).values().stream()
-                        .flatMap(each -> nameIfWorking(each.holder(), readLimit))
-                        .toList()
-                : nameIfWorking(call.isOpenAt(instances.holder(call.call)) ? holder : null, readLimit)
-                        .toList();
+        Stream<Lease.Holder> holders = pools.isPool(domain)
+                ? pools.instances(domain).stream().map(PoolInstance::holder)
+                : Stream.ofNullable(call.isOpenAt(instances.holder(call.call)) ? holder : null);
+        List<String> working = holders.filter(
+                        each -> each.since().isBefore(readLimit) && !each.isOverdue() && !each.isUnresponsive())
+                .filter(each -> each.program() != ProgramState.STARTING)
+                .map(each -> each.instance().name())
+                .toList();
         List<String> standbys =
                 lease.standbyInstances().stream().map(Lease.Instance::name).toList();
         call.expireRequests(readLimit);
@@ -105,15 +100,6 @@ record CallRecordCleaner(
                         && seat.knownTo.isEmpty()
                         && seat.changed.isBefore(readLimit)
                         && !hasPresenceIn(call.call, seat));
-    }
-
-    private static Stream<String> nameIfWorking(Lease.@Nullable Holder holder, Instant readLimit) {
-        return Stream.ofNullable(holder)
-                .filter(each -> each.since().isBefore(readLimit)
-                        && !each.isOverdue()
-                        && !each.isUnresponsive()
-                        && each.program() != ProgramState.STARTING)
-                .map(each -> each.instance().name());
     }
 
     /** A user whom the bridge has removed may never withdraw its presence. Only the seat then tells {@link CallParticipants} that it has left. */

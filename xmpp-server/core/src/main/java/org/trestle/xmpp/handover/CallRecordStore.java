@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
@@ -27,6 +27,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.Lease;
+import org.trestle.xmpp.placement.CallPlacementStore;
 
 /**
  * The table of {@link CallRecord}s. A call has one row, and one more for each {@link Seat} and {@link DirectSession}. A node applies its updates of a call in
@@ -63,34 +64,35 @@ public final class CallRecordStore {
         this.health = new BackgroundTaskHealth("call-records", registry);
     }
 
-    /** Neither a domain nor a local part can contain a space. */
     private static String keyOf(Jid call) {
-        return call.domain() + ' ' + call.local() + ' ';
-    }
-
-    private static Jid callOf(Row row) {
-        String[] parts = row.key().split(" ", 3);
-        return Jid.of(parts[1] + '@' + parts[0]);
+        return CallPlacementStore.keyOf(call) + ' ';
     }
 
     /** Returns the records of a bridge's calls, or of all calls if the domain is empty. It omits the idle rooms, which can be many. */
     static List<CallRecord> read(Tables tables, String domain) {
-        return decode(select(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' '), false), Instant.EPOCH);
+        return decode(withoutIdleRooms(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' ')), Instant.EPOCH);
     }
 
     static List<CallRecord> readWithIdleRooms(Tables tables, String domain) {
         return decode(tables.rows(TABLE, domain + ' '), Instant.EPOCH);
     }
 
-    /** Returns the addresses of which only the settings are left. */
-    List<Jid> idleRooms() {
-        return select(cluster.tables().rows(TABLE), true).stream()
-                .map(CallRecordStore::callOf)
+    List<Jid> addresses() {
+        return cluster.tables().rows(TABLE).stream()
+                .map(CallPlacementStore::addressOf)
+                .distinct()
                 .toList();
     }
 
-    /** Returns the rows of the calls that have only their own row, or those of all other calls. */
-    private static List<Row> select(List<Row> rows, boolean isIdle) {
+    /** Begins a change that empties a room's record unless it changes first. The seats stay. */
+    static Change.Builder erasureOf(Tables tables, Jid call) {
+        Row row = tables.get(TABLE, keyOf(call));
+        byte[] empty = FORMAT.write(new CallRecord(call, Instant.EPOCH)::write);
+        return Change.of().put(TABLE, keyOf(call), empty, row == null ? Change.ABSENT : row.version());
+    }
+
+    /** Returns the rows of the calls that have more than their own row. */
+    private static List<Row> withoutIdleRooms(List<Row> rows) {
         List<Row> selected = new ArrayList<>();
         int end;
         for (int start = 0; start < rows.size(); start = end) {
@@ -99,7 +101,7 @@ public final class CallRecordStore {
                     && rows.get(end).key().startsWith(rows.get(start).key())) {
                 end++;
             }
-            if ((end == start + 1) == isIdle) {
+            if (end > start + 1) {
                 selected.addAll(rows.subList(start, end));
             }
         }
@@ -118,7 +120,7 @@ public final class CallRecordStore {
                 calls.get(calls.size() - 1).add(FORMAT.read(row.value(), Seat::read));
             } else {
                 prefix = row.key();
-                calls.add(FORMAT.read(row.value(), in -> CallRecord.read(in, callOf(row), now)));
+                calls.add(FORMAT.read(row.value(), in -> CallRecord.read(in, CallPlacementStore.addressOf(row), now)));
             }
         }
         return calls;
@@ -165,11 +167,9 @@ public final class CallRecordStore {
 
     /** Reports the call of each changed row, on the thread that applies the log. */
     ListenerRegistration onChanged(Consumer<Jid> listener) {
-        return cluster.tables()
-                .watch(
-                        TABLE,
-                        (before, after) ->
-                                listener.accept(callOf(after == null ? Objects.requireNonNull(before) : after)));
+        return cluster.tables().watch(TABLE, (before, after) -> {
+            listener.accept(CallPlacementStore.addressOf(after == null ? Objects.requireNonNull(before) : after));
+        });
     }
 
     /** Returns whether this node has updates of a call that the table may not show yet. */
@@ -229,7 +229,7 @@ public final class CallRecordStore {
                         batch.committed.complete(null);
                         return;
                     }
-                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    Throwable cause = FailureCauses.cause(failure);
                     boolean isTemporary =
                             cause instanceof ClusterUnavailableException && !(cause instanceof StateFullException);
                     timers.after(

@@ -6,14 +6,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
 import org.trestle.base.time.Timers;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -41,21 +44,26 @@ public final class CallRecorder {
     private final BridgeInstances instances;
     private final KeyedRateLimiter additions;
     private final DirectSessionRecorder directSessions;
+    private final AtomicInteger interruptions = new AtomicInteger();
 
     CallRecorder(CallRecordStore records, BridgeInstances instances, Timers timers) {
         this.records = records;
         this.instances = instances;
         this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
-        this.directSessions = new DirectSessionRecorder(records, instances, timers);
+        this.directSessions = new DirectSessionRecorder(records, instances, this::watchService);
     }
 
     void onServingChanged(boolean isServing) {
-        directSessions.onServingChanged();
+        interruptions.incrementAndGet();
     }
 
-    /** See {@link DirectSessionRecorder#watchService}. */
+    /**
+     * Returns a test of whether this node has served ever since. If not, the peers have sent their stanzas again through another node,
+     * and a late record could bring back a session that has ended there.
+     */
     public BooleanSupplier watchService() {
-        return directSessions.watchService();
+        int before = interruptions.get();
+        return () -> interruptions.get() == before;
     }
 
     /** Returns a stanza as a connector must get it; see {@link ChangeTags}. */
@@ -118,10 +126,7 @@ public final class CallRecorder {
     public @Nullable CompletionStage<?> recordResult(Stanza stanza, String session) {
         Jid call = stanza.from();
         Jid user = stanza.to();
-        if (!(stanza instanceof Iq iq && iq.type() == Iq.Type.RESULT)
-                || call == null
-                || user == null
-                || call.resource() != null) {
+        if (!(stanza instanceof Iq iq && iq.type() == Iq.Type.RESULT && call instanceof BareJid && user != null)) {
             return null;
         }
         CallRecord known = records.findWithoutSeats(call);
@@ -130,11 +135,9 @@ public final class CallRecorder {
 
     /** Returns whether an instance's error may answer a join or the beginning of a Jingle session. */
     public boolean mayRefuseCall(Stanza error) {
+        Jid call = Objects.requireNonNull(error.from()).bare();
         return error instanceof Presence
-                || records
-                        .findDirectSessions(
-                                Objects.requireNonNull(error.from()).bare(), Objects.requireNonNull(error.to()))
-                        .stream()
+                || records.findDirectSessions(call, Objects.requireNonNull(error.to())).stream()
                         .anyMatch(each -> each.isJingle() && each.requestId().equals(error.id()));
     }
 
@@ -153,7 +156,7 @@ public final class CallRecorder {
         if (to != null && user != null && AddressUse.of(stanza) == AddressUse.JOIN && admitsSeat(user)) {
             records.update(to.bare(), record -> {
                 if (record.seat(user) == null) {
-                    record.add(new Seat(user, to, instances.pools().timers().now()));
+                    record.add(new Seat(user, to, instances.pools().now()));
                     record.onDeparture(user);
                 }
             });
@@ -185,12 +188,8 @@ public final class CallRecorder {
     }
 
     private boolean changesSettings(Iq request) {
-        Jid call = request.to();
-        String namespace = request.type() == Iq.Type.SET ? request.content().firstNamespace() : null;
-        return (Muc.ADMIN.equals(namespace) || Muc.OWNER.equals(namespace))
-                && call != null
-                && call.local() != null
-                && call.resource() == null
+        return AddressUse.of(request) == AddressUse.ADMINISTRATION
+                && request.to() instanceof BareJid call
                 && instances.isEnabled(call.domain());
     }
 
@@ -230,6 +229,12 @@ public final class CallRecorder {
         } else if (stanza instanceof Iq iq && !iq.isRequest() && from.resource() == null) {
             isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
             committed = onResponse(iq.id(), !iq.isError(), from, user, sender.sessionId());
+        } else if (stanza instanceof Message message && from.resource() == null) {
+            Element announcement = Muc.announcementOf(message);
+            String at = BridgeInstances.idOf(sender.sessionId());
+            committed = announcement == null
+                    ? null
+                    : records.update(from, record -> record.onAnnouncement(announcement, user, at));
         }
         deferAck(sender, committed);
         if (isRouted) {
@@ -264,9 +269,8 @@ public final class CallRecorder {
         CallPlacement placement = instances.pools().placements().find(call);
         return placement != null
                 && placement.formers().stream()
-                        .anyMatch(each -> each.instance()
-                                .name()
-                                .equals(placement.instance().name()));
+                        .map(each -> each.instance().name())
+                        .anyMatch(placement.owner()::equals);
     }
 
     private @Nullable CompletableFuture<?> onPresence(Presence presence, Jid from, Jid user, String at) {
@@ -303,7 +307,7 @@ public final class CallRecorder {
         if (id.startsWith(CallReplay.ID_PREFIX)) {
             String at = instances.idAt(call, session);
             return update(call, at, record -> {
-                if (!record.isOpenAt(at)) {
+                if (!record.isOpenAt(at) && !record.participants().isEmpty()) {
                     (isAccepted ? record.accepted : record.refused).add(id);
                 }
             });

@@ -117,10 +117,9 @@ final class CallReplay {
         OwnerVisit owner = OwnerVisit.of(record);
         if (owner != null
                 && settings.isPersistent()
-                && settings.isCreationSeen
                 && !record.isOpenAt(successor)
                 && !record.participants().isEmpty()) {
-            settings.restoration(owner.seat(false), List.of()).forEach(each -> sendRequest(each.from(), each.query()));
+            settings.restoration(owner.seat(false)).forEach(each -> sendRequest(each.from(), each.query()));
         }
     }
 
@@ -193,9 +192,9 @@ final class CallReplay {
         if (!moderators.isEmpty() && lost.containsAll(moderators)) {
             return HandoverOutcome.NO_MODERATOR;
         }
-        boolean hasLostUnknownSettings = !record.settings().isCreationSeen
+        boolean hasLostUnknownSettings = !record.settings().isComplete()
                 && participants.stream().anyMatch(seat -> seat.isPresentAt(successor) && seat.hasCreatedRoom);
-        return record.settings().hasGaps
+        return (record.settings().hasGaps && !record.isHome(services.instances().nameOf(call.domain(), successor)))
                         || hasLostUnknownSettings
                         || requiredRequests.stream().anyMatch(record.refused::contains)
                         || takeover.hasTimedOut()

@@ -4,6 +4,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.Jid;
@@ -27,8 +29,11 @@ final class CallSettings {
     /** The limit of the settings, and of a request. */
     static final int MAX_CHARS = 16 * 1024;
 
+    private static final int MAX_FORMER_OWNERS = 8;
+
     private static final String SECRET = "muc#roomconfig_roomsecret";
     private static final String PERSISTENT = "muc#roomconfig_persistentroom";
+    private static final String MEMBERS_ONLY = "muc#roomconfig_membersonly";
     private static final String HAS_SECRET = "muc#roomconfig_passwordprotectedroom";
     /** These fields would undo later changes of affiliations. */
     private static final Set<String> LIST_FIELDS = Set.of("muc#roomconfig_roomowners", "muc#roomconfig_roomadmins");
@@ -43,7 +48,7 @@ final class CallSettings {
     /** Whether the room has left the locked state in which it may have been created. */
     boolean isUnlocked;
 
-    /** The instance that is known to have these settings, without the suffix of a term, and the name of its connector. */
+    /** The instance that is known to have these settings, without the suffix of a term, and the name of its connector, which is the room's home. */
     String keeper = BridgeInstances.NONE;
 
     String keeperName = "";
@@ -54,6 +59,9 @@ final class CallSettings {
     /** Whether the room is known to exist while it is empty, although the fields may not say so. */
     boolean outlastsCalls;
 
+    /** Whether the home has reported that the room ends with its call, or has ended. */
+    boolean isTemporary;
+
     /** The sender of the latest accepted request, or an empty string. */
     private String editor = "";
 
@@ -63,25 +71,32 @@ final class CallSettings {
     /** The JIDs whose affiliations a request has set. A bridge that only announces affiliations may not support such requests. */
     private final Set<String> requested = new LinkedHashSet<>();
 
+    /** The latest accounts that have ceased to be owners. An old copy of the room may obey only them. */
+    private final List<String> formerOwners = new ArrayList<>();
+
     boolean isEmpty() {
         return !isCreationSeen && fields.isEmpty() && affiliations.isEmpty();
     }
 
     /** Returns whether the room may exist after its last participant has left. Without the field, the program's default decides. */
     boolean mayOutlastCall() {
-        return owner() != null && !Set.of("0", "false").contains(value(PERSISTENT));
+        return owner() != null && !isOff(PERSISTENT) && (isPersistent() || !isTemporary);
     }
 
     boolean isPersistent() {
-        return outlastsCalls || Set.of("1", "true").contains(value(PERSISTENT));
+        return outlastsCalls || isOn(PERSISTENT);
+    }
+
+    /** Returns whether the record suffices to create the room on another instance. */
+    boolean isComplete() {
+        return isCreationSeen && !hasGaps;
     }
 
     /** Returns whether the empty room may differ from a new one. Any field counts, because programs have their own kinds of lock. */
     boolean isProtected() {
         return mayOutlastCall()
                 && (isPersistent()
-                        || hasGaps
-                        || !isCreationSeen
+                        || !isComplete()
                         || !fields.isEmpty()
                         || !requested.isEmpty()
                         || !joinPassword.isEmpty()
@@ -111,11 +126,13 @@ final class CallSettings {
     /** Returns the bare JID of an owner or, failing that, of the latest user whose request the room has accepted. */
     @Nullable
     Jid owner() {
-        return affiliations.entrySet().stream()
-                .filter(each -> each.getValue().equals("owner"))
-                .map(each -> Jid.of(each.getKey()))
+        return owners().map(Jid::of)
                 .findFirst()
                 .orElse(editor.isEmpty() ? null : Jid.of(editor).bare());
+    }
+
+    private Stream<String> owners() {
+        return affiliations.keySet().stream().filter(each -> "owner".equals(affiliations.get(each)));
     }
 
     boolean isOwner(Jid user) {
@@ -154,7 +171,7 @@ final class CallSettings {
                 editor = sender.toString();
                 hasGaps |= user == null;
                 if (user != null) {
-                    affiliations.put(user.bare().toString(), affiliation);
+                    setAffiliation(user.bare().toString(), affiliation);
                     requested.add(user.bare().toString());
                 }
             }
@@ -183,28 +200,71 @@ final class CallSettings {
         return Muc.rank(affiliations.getOrDefault(user.bare().toString(), ""));
     }
 
-    /** Notes the affiliation in a participant's own presence. The seats have those of ordinary participants. */
+    private void setAffiliation(String account, String affiliation) {
+        if ("owner".equals(affiliations.put(account, affiliation)) && !affiliation.equals("owner")) {
+            formerOwners.remove(account);
+            formerOwners.add(0, account);
+            formerOwners
+                    .subList(Math.min(MAX_FORMER_OWNERS, formerOwners.size()), formerOwners.size())
+                    .clear();
+        }
+    }
+
+    /** Notes the affiliation in a participant's own presence. The seats have the members of a room that ends with its call. */
     void onAffiliation(Jid user, String affiliation) {
-        String account = user.bare().toString();
-        if (!affiliation.isEmpty()
-                && (Muc.rank(affiliation) > 0 || affiliation.equals("outcast") || affiliations.containsKey(account))) {
-            affiliations.put(account, affiliation);
+        onAffiliation(user.bare().toString(), affiliation, isPersistent());
+    }
+
+    /** Notes a change that the room announces (XEP-0045 9.3), or an invitation, which makes a member in a members-only room (7.8.2). */
+    void onAnnouncement(Element announcement, Jid recipient) {
+        Element item = announcement.child("item", Muc.USER);
+        Jid user = item == null ? null : Jid.parse(Objects.toString(item.attribute("jid"), ""));
+        if (announcement.child("invite", Muc.USER) != null) {
+            String invited = recipient.bare().toString();
+            if (isOn(MEMBERS_ONLY) && affiliations.getOrDefault(invited, "none").equals("none")) {
+                onAffiliation(invited, "member", true);
+            }
+        } else if (user != null && announcement.child("decline", Muc.USER) == null) {
+            onAffiliation(user.bare().toString(), Muc.affiliationOf(item), true);
+        }
+    }
+
+    private void onAffiliation(String account, String affiliation, boolean keepsMembers) {
+        boolean isKnown = affiliations.containsKey(account);
+        boolean isNewMember = keepsMembers && !isKnown && affiliation.equals("member");
+        if (isNewMember && chars() > MAX_CHARS - MAX_CHARS / 4) {
+            // Members leave room for the bans. If they matter, the room now moves only to an instance that has it in
+            // storage.
+            isCreationSeen &= !isOn(MEMBERS_ONLY);
+        } else if (isNewMember
+                || Muc.rank(affiliation) > 0
+                || affiliation.equals("outcast")
+                || (isKnown && !affiliation.isEmpty())) {
+            setAffiliation(account, affiliation);
             applyLimit();
         }
     }
 
-    private void applyLimit() {
-        int chars = fields.values().stream()
+    private int chars() {
+        return fields.values().stream()
                         .mapToInt(each -> each.toString().length())
                         .sum()
                 + affiliations.keySet().stream().mapToInt(String::length).sum();
-        if (hasGaps || chars > MAX_CHARS) {
+    }
+
+    /** A record with a gap keeps only an owner, and whether the room outlasts its call. */
+    private void applyLimit() {
+        if (hasGaps || chars() > MAX_CHARS) {
             hasGaps = true;
+            boolean isDeclaredTemporary = isOff(PERSISTENT);
             outlastsCalls = isPersistent();
             editor = Objects.toString(owner(), "");
             fields.clear();
             affiliations.clear();
             requested.clear();
+            if (isDeclaredTemporary) {
+                fields.put(PERSISTENT, field(PERSISTENT, "0"));
+            }
         }
     }
 
@@ -214,13 +274,42 @@ final class CallSettings {
 
     /** Returns the configured password, or an empty string. */
     String password() {
-        return Set.of("0", "false").contains(value(HAS_SECRET)) ? "" : value(SECRET);
+        return isOff(HAS_SECRET) ? "" : value(SECRET);
+    }
+
+    private boolean isOn(String name) {
+        return Set.of("1", "true").contains(value(name));
+    }
+
+    private boolean isOff(String name) {
+        return Set.of("0", "false").contains(value(name));
     }
 
     private String value(String name) {
         Element field = fields.get(name);
         Element value = field == null ? null : field.child("value", DataForm.NAMESPACE);
         return value == null ? "" : value.text();
+    }
+
+    /**
+     * Returns the requests with which whoever owns an old copy of the room gives it to the present owner. The program refuses those
+     * of the others. The first account is the creator, which is the only former owner that a record of release 1.5 shows.
+     */
+    private Stream<Request> ownerTransfers() {
+        String owner = owners().findFirst().orElse("");
+        Set<String> senders = new LinkedHashSet<>(formerOwners);
+        Stream.concat(affiliations.keySet().stream().limit(1), owners().limit(MAX_FORMER_OWNERS))
+                .forEach(senders::add);
+        Element query = Muc.adminQuery("jid", owner, "affiliation", "owner");
+        return senders.stream()
+                .filter(each -> !owner.isEmpty() && !each.equals(owner))
+                .map(each -> new Request(Jid.of(each), query, false));
+    }
+
+    /** Returns the requests of an owner who has not joined as a participant. */
+    List<Request> restoration(Seat visitor) {
+        Stream<Request> first = visitor.hasCreatedRoom ? Stream.empty() : ownerTransfers();
+        return Stream.concat(first, restoration(visitor, List.of()).stream()).toList();
     }
 
     /**
@@ -234,9 +323,11 @@ final class CallSettings {
         participants.stream()
                 .filter(each -> first.hasCreatedRoom && each.affiliation.equals("member"))
                 .forEach(each -> wanted.putIfAbsent(each.user.bare().toString(), "member"));
-        boolean hasGained = Muc.rank(first.grantedAffiliation) > Muc.rank(first.affiliation);
+        // An accepted request counts although the presence that shows its effect may have been lost.
+        String due = affiliations.getOrDefault(firstAccount, first.affiliation.isEmpty() ? "none" : first.affiliation);
+        boolean hasGained = Muc.rank(first.grantedAffiliation) > Muc.rank(due);
         if (hasGained) {
-            wanted.put(firstAccount, first.affiliation.isEmpty() ? "none" : first.affiliation);
+            wanted.put(firstAccount, due);
         }
         wanted.remove(firstAccount, first.grantedAffiliation);
 
@@ -249,8 +340,11 @@ final class CallSettings {
                     String account = each.getKey();
                     boolean isRequired = requested.contains(account)
                             || each.getValue().equals("outcast")
+                            || (each.getValue().equals("member")
+                                    && affiliations.containsKey(account)
+                                    && isOn(MEMBERS_ONLY))
                             || (hasGained && account.equals(firstAccount));
-                    if (isRequired || first.hasCreatedRoom) {
+                    if (isRequired || first.hasCreatedRoom || Muc.rank(each.getValue()) == 0) {
                         Element query = Muc.adminQuery("jid", account, "affiliation", each.getValue());
                         (account.equals(senderAccount) ? last : requests).add(new Request(sender, query, isRequired));
                     }
@@ -268,11 +362,7 @@ final class CallSettings {
         if (first.hasCreatedRoom || first.grantedAffiliation.equals("owner")) {
             return first.user;
         }
-        return affiliations.entrySet().stream()
-                .filter(each -> each.getValue().equals("owner"))
-                .map(each -> Jid.of(each.getKey()))
-                .findFirst()
-                .orElse(editor.isEmpty() ? first.user : Jid.of(editor));
+        return owners().map(Jid::of).findFirst().orElse(editor.isEmpty() ? first.user : Jid.of(editor));
     }
 
     /** A password that all participants have presented protects the call, even if it was not set with a form. */
@@ -310,10 +400,7 @@ final class CallSettings {
         out.writeBoolean(hasGaps);
         out.writeBoolean(isUnlocked);
         out.writeUTF(editor);
-        out.writeInt(fields.size());
-        for (Element field : fields.values()) {
-            out.writeUTF(field.toString());
-        }
+        writeTexts(out, fields.values().stream().map(Element::toString).toList());
         out.writeInt(affiliations.size());
         for (Map.Entry<String, String> each : affiliations.entrySet()) {
             out.writeUTF(each.getKey());
@@ -328,9 +415,30 @@ final class CallSettings {
         out.writeUTF(keeperName);
         out.writeUTF(joinPassword);
         out.writeBoolean(outlastsCalls);
-        out.writeInt(recreatedOn.size());
-        for (String name : recreatedOn) {
-            out.writeUTF(name);
+        writeTexts(out, recreatedOn);
+    }
+
+    /** Release 1.5 ignores these fields, and drops them when it writes the row. Without them, a room can only wait for longer. */
+    void writeHints(DataOutputStream out) throws IOException {
+        out.writeBoolean(isTemporary);
+        writeTexts(out, formerOwners);
+    }
+
+    void readHints(DataInputStream in) throws IOException {
+        isTemporary = in.readBoolean();
+        readTexts(in, formerOwners);
+    }
+
+    static void writeTexts(DataOutputStream out, Collection<String> texts) throws IOException {
+        out.writeInt(texts.size());
+        for (String text : texts) {
+            out.writeUTF(text);
+        }
+    }
+
+    static void readTexts(DataInputStream in, Collection<String> texts) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            texts.add(in.readUTF());
         }
     }
 
@@ -339,9 +447,7 @@ final class CallSettings {
         keeperName = in.readUTF();
         joinPassword = in.readUTF();
         outlastsCalls = in.readBoolean();
-        for (int left = in.readInt(); left > 0; left--) {
-            recreatedOn.add(in.readUTF());
-        }
+        readTexts(in, recreatedOn);
     }
 
     static CallSettings read(DataInputStream in) throws IOException {

@@ -9,7 +9,7 @@ import org.trestle.protocol.stanza.Stanza;
  * could otherwise pass for the acceptance of a refused change. The bridge gets the ID behind a digest of the change, and the user
  * never sees that tag.
  */
-final class ChangeTags {
+public final class ChangeTags {
     private static final String PREFIX = "change-";
     private static final int DIGEST_CHARS = 32;
     private static final int TAG_CHARS = PREFIX.length() + DIGEST_CHARS + 1;
@@ -33,7 +33,7 @@ final class ChangeTags {
                 : stanza;
     }
 
-    static Iq withId(Iq iq, String id) {
+    public static Iq withId(Iq iq, String id) {
         return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
     }
 

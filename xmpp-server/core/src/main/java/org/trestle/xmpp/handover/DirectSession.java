@@ -86,16 +86,11 @@ record DirectSession(
                 .child(Element.of("gone", AddressUse.JINGLE).build())
                 .child("text", text)
                 .build();
-        return Iq.of(
-                Iq.Type.SET,
-                address,
-                peer,
-                id,
-                Element.of("jingle", AddressUse.JINGLE)
-                        .attribute("action", "session-terminate")
-                        .attribute("sid", sid)
-                        .child(reason)
-                        .build());
+        Element.Builder jingle = Element.of("jingle", AddressUse.JINGLE)
+                .attribute("action", "session-terminate")
+                .attribute("sid", sid)
+                .child(reason);
+        return Iq.of(Iq.Type.SET, address, peer, id, jingle.build());
     }
 
     void write(DataOutputStream out) throws IOException {

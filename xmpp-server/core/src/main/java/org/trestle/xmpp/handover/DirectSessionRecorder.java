@@ -5,9 +5,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.base.budget.RateLimit;
@@ -29,26 +29,15 @@ final class DirectSessionRecorder {
     private final BridgeInstances instances;
     private final Timers timers;
     private final KeyedRateLimiter additions;
-    private final AtomicInteger interruptions = new AtomicInteger();
+    private final Supplier<BooleanSupplier> serviceWatch;
 
-    DirectSessionRecorder(CallRecordStore records, BridgeInstances instances, Timers timers) {
+    /** @param serviceWatch see {@link CallRecorder#watchService} */
+    DirectSessionRecorder(CallRecordStore records, BridgeInstances instances, Supplier<BooleanSupplier> serviceWatch) {
+        this.serviceWatch = serviceWatch;
         this.records = records;
         this.instances = instances;
-        this.timers = timers;
+        this.timers = instances.pools().timers();
         this.additions = new KeyedRateLimiter(ADDITIONS, timers::nanos);
-    }
-
-    void onServingChanged() {
-        interruptions.incrementAndGet();
-    }
-
-    /**
-     * Returns a test of whether this node has served ever since. If not, the peers have sent their stanzas again through another node,
-     * and a late record could bring back a session that has ended there.
-     */
-    BooleanSupplier watchService() {
-        int before = interruptions.get();
-        return () -> interruptions.get() == before;
     }
 
     /** Notes a stanza in either direction between an instance's address and a peer. Returns the commit, if there is one. */
@@ -58,18 +47,15 @@ final class DirectSessionRecorder {
             return null;
         }
         Jid call = address.bare();
+        String id = Objects.toString(stanza.id(), "");
+        boolean isFromPeer = peer.equals(stanza.from());
         if (stanza instanceof Presence presence) {
-            return presence.type() == Presence.Type.UNAVAILABLE && peer.equals(presence.from())
+            return presence.type() == Presence.Type.UNAVAILABLE && isFromPeer
                     ? change(call, peer, each -> each.peer().equals(peer), false)
                     : null;
         }
         return switch (AddressUse.of(stanza)) {
-            case NONE ->
-                change(
-                        call,
-                        peer,
-                        each -> each.isAnsweredBy(Objects.toString(stanza.id(), ""), peer.equals(stanza.from())),
-                        !stanza.isError());
+            case NONE -> change(call, peer, each -> each.isAnsweredBy(id, isFromPeer), !stanza.isError());
             case EXCHANGE -> onActivity(stanza, address, peer, session);
             default -> null;
         };
@@ -124,7 +110,7 @@ final class DirectSessionRecorder {
         }
         DirectSession fresh = new DirectSession(
                 peer, sid, address, id, peer.equals(request.from()), instances.idAt(call, session), isLocal, now);
-        BooleanSupplier isCurrent = watchService();
+        BooleanSupplier isCurrent = serviceWatch.get();
         return records.update(call, record -> {
             if (isCurrent.getAsBoolean()) {
                 record.onDirectSession(fresh);

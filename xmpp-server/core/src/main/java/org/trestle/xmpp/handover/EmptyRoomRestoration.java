@@ -3,6 +3,7 @@ package org.trestle.xmpp.handover;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -17,9 +18,17 @@ import org.trestle.protocol.stanza.Stanza;
  * Gives the settings of an empty room to one instance, in an {@link OwnerVisit} over a connection on this node. The program then decides
  * whether the room outlasts the visit, and whom it admits. The answers are read from the {@link CallRecord}, because they can arrive at
  * another node. The steps never overlap.
+ *
+ * <p>A home that has restarted gets the settings only if it has lost a persistent room, and opens even if it refuses them.
  */
 final class EmptyRoomRestoration {
+    /** The IDs of the queries that a home gets outside a visit, and at its beginning. */
+    static final String LIFETIME_ID = CallReplay.ID_PREFIX + "lifetime";
+
+    private static final String STORED_ID = CallReplay.ID_PREFIX + "stored";
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final String INCOMPLETE = "the cluster has not seen all of its settings";
 
     /** The marks for the visitor's own presence. The IDs of its requests are the other ones. */
     private static final String JOIN = "join";
@@ -35,28 +44,34 @@ final class EmptyRoomRestoration {
     private final OwnerVisit visit;
     private final Jid call;
     private final String instance;
+    private final String name;
+    private final boolean isHome;
     private final long startNanos;
 
     EmptyRoomRestoration(
             CallRecordStore records,
             BridgeInstances instances,
             ComponentConnectionEntry connection,
-            OwnerVisit visit,
+            CallRecord record,
             Consumer<Stanza> output) {
         this.records = records;
         this.instances = instances;
         this.timers = instances.pools().timers();
         this.output = output;
         this.connection = connection;
-        this.visit = visit;
-        this.call = visit.occupant().bare();
+        this.visit = Objects.requireNonNull(OwnerVisit.of(record));
+        this.call = record.call;
         this.instance = BridgeInstances.of(connection);
+        this.name = instances.nameOf(call.domain(), instance);
+        this.isHome = record.isHome(name);
         this.startNanos = timers.nanos();
     }
 
     /** Notes what an instance has sent to the visitor. */
     static void onAnswer(CallRecord record, OwnerVisit visit, Stanza answer, String at) {
-        if (answer instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(CallReplay.ID_PREFIX)) {
+        if (answer instanceof Iq iq && !iq.isRequest() && iq.id().equals(LIFETIME_ID)) {
+            record.onRoomInfo(at, iq);
+        } else if (answer instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(CallReplay.ID_PREFIX)) {
             record.onVisitAnswered(at, iq.id(), !iq.isError());
         } else if (answer instanceof Presence presence) {
             Muc.Status status = Muc.Status.of(presence);
@@ -77,10 +92,19 @@ final class EmptyRoomRestoration {
     }
 
     /** Completes when the record names the instance as the keeper of the settings. The message of a failure is the reason. */
-    CompletableFuture<Void> run() {
+    CompletableFuture<Void> run(CallSettings settings) {
+        if (isHome && (settings.hasGaps || !settings.isPersistent())) {
+            return records.update(call, record -> record.endVisit(instance));
+        }
+        if (settings.hasGaps) {
+            return CompletableFuture.failedFuture(new IllegalStateException(INCOMPLETE));
+        }
         return records.update(call, record -> record.beginVisit(instance))
                 .thenCompose(begun -> instances.appliedAtBridge(call.domain()))
                 .thenCompose(applied -> {
+                    if (isHome) {
+                        output.accept(visit.query(STORED_ID));
+                    }
                     output.accept(visit.join());
                     return await(List.of(JOIN));
                 })
@@ -93,19 +117,19 @@ final class EmptyRoomRestoration {
     /** Returns the IDs of the requests that must succeed. */
     private List<String> sendSettings(CallRecord record) {
         CallSettings settings = record.settings();
-        String name = instances.nameOf(call.domain(), instance);
         boolean isCreated = settings.recreatedOn.contains(name);
-        if (settings.hasGaps && !isCreated && name.equals(settings.keeperName)) {
-            return List.of(); // Only the program's storage has the settings.
+        if (isHome && !isCreated && record.visitAnswers.getOrDefault(STORED_ID, false)) {
+            return List.of();
         }
-        if (settings.hasGaps || (isCreated && !settings.isCreationSeen)) {
-            throw new IllegalStateException("the cluster has not seen all of its settings");
+        if (!isHome && (settings.hasGaps || (isCreated && !settings.isComplete()))) {
+            throw new IllegalStateException(INCOMPLETE);
         }
+
         List<String> required = new ArrayList<>();
         int number = 0;
-        for (CallSettings.Request request : settings.restoration(visit.seat(isCreated), List.of())) {
+        for (CallSettings.Request request : settings.restoration(visit.seat(isCreated))) {
             String id = CallReplay.ID_PREFIX + Long.toHexString(startNanos) + '-' + ++number;
-            output.accept(Iq.of(Iq.Type.SET, visit.visitor(), call, id, request.query()));
+            output.accept(Iq.of(Iq.Type.SET, request.from(), call, id, request.query()));
             if (request.isRequired()) {
                 required.add(id);
             }
@@ -131,7 +155,8 @@ final class EmptyRoomRestoration {
                 .filter(each -> !record.visitAnswers.containsKey(each))
                 .count();
         long since = missing < missingBefore ? timers.nanos() : progressNanos;
-        if (marks.stream().anyMatch(each -> !record.visitAnswers.getOrDefault(each, true))) {
+        if (marks.stream()
+                .anyMatch(each -> !record.visitAnswers.getOrDefault(each, true) && (!isHome || each.equals(JOIN)))) {
             accepted.completeExceptionally(new IllegalStateException("that instance has refused its owner's requests"));
         } else if (missing == 0) {
             accepted.complete(record);

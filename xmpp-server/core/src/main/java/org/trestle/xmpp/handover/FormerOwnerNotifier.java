@@ -6,11 +6,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -33,7 +33,7 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
     private final Pools pools;
     private final CallRecordStore records;
     private final Endpoints endpoints;
-    private final BiConsumer<ComponentConnectionEntry, Presence> writer;
+    private final BiConsumer<ComponentConnectionEntry, Stanza> writer;
     private final Set<String> changedSessions = ConcurrentHashMap.newKeySet();
     private final Set<Task> tasks = ConcurrentHashMap.newKeySet();
 
@@ -41,7 +41,7 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
             BridgeInstances instances,
             CallRecordStore records,
             Endpoints endpoints,
-            BiConsumer<ComponentConnectionEntry, Presence> writer) {
+            BiConsumer<ComponentConnectionEntry, Stanza> writer) {
         this.instances = instances;
         this.pools = instances.pools();
         this.records = records;
@@ -76,7 +76,7 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
     void tick() {
         for (String session : List.copyOf(changedSessions)) {
             changedSessions.remove(session);
-            if (connectionHere(session) != null) {
+            if (pools.localConnectionOf(session) != null) {
                 records.all(ConnectorSessions.domainOf(session))
                         .forEach(each -> tasks.add(new Task(session, each.call)));
             }
@@ -89,14 +89,9 @@ final class FormerOwnerNotifier implements ClusterSessionDirectory.Listener {
         }
     }
 
-    private @Nullable ComponentConnectionEntry connectionHere(String session) {
-        ComponentConnectionEntry connection = pools.connectionOf(session);
-        return connection != null && connection.node().equals(pools.cluster().self()) ? connection : null;
-    }
-
     /** Returns false while the call has not arrived at its successor, because it may yet return to this instance. */
     private boolean tryNotify(Task task) {
-        ComponentConnectionEntry connection = connectionHere(task.session);
+        ComponentConnectionEntry connection = pools.localConnectionOf(task.session);
         CallRecord record = connection == null ? null : records.find(task.call);
         CallPlacement placement = pools.placements().find(task.call);
         if (connection == null || record == null) {

@@ -41,14 +41,10 @@ public final class GuestReadmitter implements AutoCloseable {
     private final Map<String, Attempt> attempts = new ConcurrentHashMap<>();
 
     GuestReadmitter(
-            AdmissionRequestStore store,
-            BridgeInstances instances,
-            Timers timers,
-            BiConsumer<ComponentConnectionEntry, Iq> sender,
-            MeterRegistry registry) {
-        this.store = store;
+            BridgeInstances instances, BiConsumer<ComponentConnectionEntry, Iq> sender, MeterRegistry registry) {
+        this.store = new AdmissionRequestStore(instances.pools().cluster());
         this.instances = instances;
-        this.timers = timers;
+        this.timers = instances.pools().timers();
         this.sender = sender;
         this.health = new BackgroundTaskHealth("guest-readmission", registry);
         this.subscription = store.onAdmitted(guest -> {
@@ -80,14 +76,9 @@ public final class GuestReadmitter implements AutoCloseable {
             timers.after(RESPONSE_TIMEOUT, () -> fresh.over.complete(false));
             timers.after(ATTEMPT_LIFETIME, () -> attempts.remove(guest, fresh));
             String id = ID_PREFIX + '-' + account.local() + '.' + fresh.instance;
+            Element request = Element.parse(admission.request());
             sender.accept(
-                    connection,
-                    Iq.of(
-                            Iq.Type.SET,
-                            Jid.of(account.domain()),
-                            Jid.of(connection.domain()),
-                            id,
-                            Element.parse(admission.request())));
+                    connection, Iq.of(Iq.Type.SET, Jid.of(account.domain()), Jid.of(connection.domain()), id, request));
         }
         return attempt.over;
     }

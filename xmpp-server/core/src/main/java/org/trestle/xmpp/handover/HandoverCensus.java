@@ -172,11 +172,10 @@ public final class HandoverCensus {
 
     private boolean isUndecided(Participant participant) {
         Seat seat = seatOf(participant);
+        CallRecord record = records.get(participant.call);
         return seat != null
-                && HandoverReport.isUndecided(
-                        Objects.requireNonNull(records.get(participant.call)),
-                        seat,
-                        instances.holder(participant.call));
+                && record != null
+                && HandoverReport.isUndecided(record, seat, instances.holder(record.call));
     }
 
     /** Returns null for a user who has left voluntarily, or whose own join has reached the successor. */

@@ -4,10 +4,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import org.trestle.cluster.api.Tables;
-import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.lease.Lease;
 
 /**
  * The result of the handover to one instance, in the whole cluster. It is complete for a minute after the handover.
@@ -16,16 +12,12 @@ import org.trestle.xmpp.lease.Lease;
  * @param waiting the participants whose outcome is still open
  */
 public record HandoverReport(Map<HandoverOutcome, Integer> outcomes, int waiting) {
-    /** Reads the current state from this node's tables. */
-    public static HandoverReport of(Tables tables, String domain, Lease.Holder successor) {
-        return of(CallRecordStore.read(tables, domain), call -> BridgeInstances.idOf(successor.session()));
-    }
 
-    static HandoverReport of(List<CallRecord> calls, Function<Jid, String> successors) {
+    static HandoverReport of(List<CallRecord> calls, String instance) {
         Map<HandoverOutcome, Integer> outcomes = new EnumMap<>(HandoverOutcome.class);
         int waiting = 0;
         for (CallRecord call : calls) {
-            String instance = successors.apply(call.call);
+
             for (Seat seat : call.seats()) {
                 if (isUndecided(call, seat, instance)) {
                     waiting++;

@@ -22,6 +22,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.UserSession;
 
@@ -42,16 +43,11 @@ final class JoinFetcher {
     private final Map<List<Jid>, Object> inTransit = new ConcurrentHashMap<>();
 
     /** @param isAllowed whether a join may be repeated; its sender otherwise counts as having left */
-    JoinFetcher(
-            Cluster cluster,
-            Endpoints endpoints,
-            CallJoinStore joins,
-            Timers timers,
-            BiPredicate<Stanza, UserSession> isAllowed) {
-        this.cluster = cluster;
+    JoinFetcher(Pools pools, Endpoints endpoints, CallJoinStore joins, BiPredicate<Stanza, UserSession> isAllowed) {
+        this.cluster = pools.cluster();
         this.endpoints = endpoints;
         this.joins = joins;
-        this.timers = timers;
+        this.timers = pools.timers();
         this.isAllowed = isAllowed;
         cluster.rpc().register(SUBJECT, this::answer);
     }

@@ -2,8 +2,11 @@ package org.trestle.xmpp.handover;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
@@ -14,6 +17,7 @@ public final class Muc {
     static final String USER = NAMESPACE + "#user";
     static final String ADMIN = NAMESPACE + "#admin";
     static final String OWNER = NAMESPACE + "#owner";
+    static final String INFO = "http://jabber.org/protocol/disco#info";
 
     static final Element DESTRUCTION = Element.of("query", OWNER)
             .child(Element.of("destroy", OWNER).build())
@@ -26,16 +30,13 @@ public final class Muc {
         static Status of(Presence presence) {
             Element user = presence.child("x", USER);
             Element item = user == null ? null : user.child("item", USER);
-            return new Status(
-                    known(item, "role", List.of("moderator", "participant", "visitor", "none")),
-                    affiliationOf(item),
-                    item == null ? null : item.attribute("nick"),
-                    user == null
-                            ? List.of()
-                            : user.children().stream()
-                                    .filter(each -> each.is("status", USER))
-                                    .map(each -> Objects.toString(each.attribute("code"), ""))
-                                    .toList());
+            List<String> codes = Stream.ofNullable(user)
+                    .flatMap(each -> each.children().stream())
+                    .filter(each -> each.is("status", USER))
+                    .map(each -> Objects.toString(each.attribute("code"), ""))
+                    .toList();
+            String role = known(item, "role", List.of("moderator", "participant", "visitor", "none"));
+            return new Status(role, affiliationOf(item), item == null ? null : item.attribute("nick"), codes);
         }
 
         boolean isSelfPresence() {
@@ -46,8 +47,11 @@ public final class Muc {
             return codes.contains("201");
         }
 
-        boolean isBan() {
-            return codes.contains("301") || affiliation.equals("outcast");
+        /** Returns the affiliation for which a departing occupant was removed, or an empty string (XEP-0045 9.1 and 9.4). */
+        String affiliationOfRemoval() {
+            return codes.contains("301") || affiliation.equals("outcast")
+                    ? "outcast"
+                    : codes.contains("321") ? "none" : "";
         }
 
         boolean isNicknameChange() {
@@ -88,8 +92,8 @@ public final class Muc {
     }
 
     public static boolean isDestruction(Stanza stanza) {
-        Element query = queryOf(stanza);
-        return query != null && destroys(query);
+        return AddressUse.of(stanza) == AddressUse.ADMINISTRATION
+                && destroys(stanza.children().get(0));
     }
 
     /** A program checks its sender's rights by the query's namespace, and ignores the elements of the other one. */
@@ -99,19 +103,23 @@ public final class Muc {
 
     /** Returns whether a request declares its room as persistent. */
     public static boolean makesPersistent(Stanza stanza) {
-        Element query = queryOf(stanza);
         CallSettings settings = new CallSettings();
-        if (query != null && stanza.from() != null) {
-            settings.accept(stanza.from(), query, nickname -> null);
+        if (AddressUse.of(stanza) == AddressUse.ADMINISTRATION && stanza.from() != null) {
+            settings.accept(stanza.from(), stanza.children().get(0), nickname -> null);
         }
         return settings.isPersistent();
     }
 
-    /** Returns the element that a {@link CallRecord} keeps of a request. */
-    private static @Nullable Element queryOf(Stanza stanza) {
-        return AddressUse.of(stanza) == AddressUse.ADMINISTRATION
-                ? stanza.children().get(0)
-                : null;
+    /** Returns the MUC element of a room's own message, or null. A second element can be one that a user has sent. */
+    static @Nullable Element announcementOf(Message message) {
+        Stream<Element> children = message.type() == Message.Type.NORMAL ? message.children().stream() : Stream.of();
+        List<Element> all = children.filter(each -> each.is("x", USER)).toList();
+        return all.size() == 1 ? all.get(0) : null;
+    }
+
+    static boolean hasFeature(Iq info, String feature) {
+        Element query = info.isError() ? null : info.child("query", INFO);
+        return query != null && query.children().stream().anyMatch(each -> feature.equals(each.attribute("var")));
     }
 
     /** Returns the password of a join, or an empty string. */
@@ -123,11 +131,9 @@ public final class Muc {
 
     /** Returns a request with a single item, because some services ignore further ones. */
     static Element adminQuery(String subjectAttribute, String subject, String attribute, String value) {
+        Element.Builder item = Element.of("item", ADMIN).attribute(subjectAttribute, subject);
         return Element.of("query", ADMIN)
-                .child(Element.of("item", ADMIN)
-                        .attribute(subjectAttribute, subject)
-                        .attribute(attribute, value)
-                        .build())
+                .child(item.attribute(attribute, value).build())
                 .build();
     }
 
@@ -138,15 +144,9 @@ public final class Muc {
                 .attribute("role", "none")
                 .child("reason", reason)
                 .build();
-        return Presence.of(
-                Presence.Type.UNAVAILABLE,
-                occupant,
-                user,
-                Element.of("x", USER)
-                        .child(item)
-                        .child(status("110"))
-                        .child(status("333"))
-                        .build());
+        Element.Builder removal =
+                Element.of("x", USER).child(item).child(status("110")).child(status("333"));
+        return Presence.of(Presence.Type.UNAVAILABLE, occupant, user, removal.build());
     }
 
     private static Element status(String code) {

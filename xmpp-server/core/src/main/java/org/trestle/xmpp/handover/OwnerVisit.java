@@ -3,6 +3,7 @@ package org.trestle.xmpp.handover;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
@@ -17,21 +18,21 @@ record OwnerVisit(Jid visitor, Jid occupant, String password) {
     /** Returns null if the room has no known owner. */
     static @Nullable OwnerVisit of(CallRecord record) {
         Jid owner = record.settings().owner();
+        String password = record.settings().passwordForVisit();
         return owner == null
                 ? null
-                : new OwnerVisit(
-                        Jid.of(owner + "/" + NAME),
-                        Jid.of(record.call + "/" + NAME),
-                        record.settings().passwordForVisit());
+                : new OwnerVisit(Jid.of(owner + "/" + NAME), Jid.of(record.call + "/" + NAME), password);
     }
 
     Presence join() {
-        Element request = Element.of("x", Muc.NAMESPACE)
-                .child(Element.of("history", Muc.NAMESPACE)
-                        .attribute("maxchars", "0")
-                        .build())
-                .build();
+        Element request = CallJoin.withoutHistory(Element.of("x", Muc.NAMESPACE).build());
         return CallJoin.withPassword(Presence.of(Presence.Type.AVAILABLE, visitor, occupant, request), password);
+    }
+
+    /** Returns the question whether the room exists, and whether it is persistent (XEP-0045 6.4). */
+    Iq query(String id) {
+        Element query = Element.of("query", Muc.INFO).build();
+        return Iq.of(Iq.Type.GET, visitor, occupant.bare(), id, query);
     }
 
     Presence departure() {

@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +26,13 @@ import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.placement.AddressHome;
 import org.trestle.xmpp.placement.AddressHome.Protection;
 import org.trestle.xmpp.placement.CallPlacement;
+import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.placement.Pools;
 
 /**
  * Keeps the stanzas for a protected room from an instance of a pool that may lack the room's settings. The node with that instance's
- * connection runs the {@link EmptyRoomRestoration}. Thread-safe.
+ * connection runs the {@link EmptyRoomRestoration}. A room that no other instance accepts waits for its home, and one whose home
+ * reports it as temporary ceases to be protected. Thread-safe.
  */
 public final class ProtectedRoomGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ProtectedRoomGuard.class);
@@ -41,6 +45,8 @@ public final class ProtectedRoomGuard {
     /** Further rooms of the same instance wait for their turn. */
     private static final int MAX_RESTORATIONS_PER_INSTANCE = 64;
 
+    private static final int MAX_QUERIES_PER_ROUND = 100;
+
     private record Task(String session, Jid call) {}
 
     private final CallRecordStore records;
@@ -49,6 +55,7 @@ public final class ProtectedRoomGuard {
     private final Pools pools;
     private final BiConsumer<ComponentConnectionEntry, Stanza> writer;
     private final KeyedRateLimiter warnings;
+    private final KeyedRateLimiter queries;
 
     /** The reason for which each restoration has failed, or an empty string while it runs. */
     private final Map<Task, String> restorations = new ConcurrentHashMap<>();
@@ -64,6 +71,7 @@ public final class ProtectedRoomGuard {
         this.pools = instances.pools();
         this.writer = writer;
         warnings = new KeyedRateLimiter(new RateLimit(10, Duration.ofMinutes(1)), pools.timers()::nanos);
+        queries = new KeyedRateLimiter(new RateLimit(1, Duration.ofMinutes(10)), pools.timers()::nanos);
         pools.cluster().rpc().register(SUBJECT, this::answer);
     }
 
@@ -76,61 +84,82 @@ public final class ProtectedRoomGuard {
     /** Returns a home with what the call that has just ended there leaves behind. */
     public AddressHome afterCall(AddressHome home, String owner) {
         CallRecord record = records.findWithoutSeats(home.address());
-        return home.afterCall(
-                owner,
-                record == null ? Protection.NONE : record.settings().protection(),
-                records.bytesWithoutSeats(home.address()),
-                pools.timers().now());
+        Protection left = record == null ? Protection.NONE : record.settings().protection();
+        return home.afterCall(owner, left, records.bytesWithoutSeats(home.address()), pools.now());
+    }
+
+    /** Asks the homes about the rooms that could otherwise wait for them although they have ended. Called periodically. */
+    void askHomes() {
+        int asked = 0;
+        for (Jid room : records.addresses()) {
+            asked += asked < MAX_QUERIES_PER_ROUND && askHome(room, true) ? 1 : 0;
+        }
+    }
+
+    /** Asks a home on this node whether a room outlasts its call, if that is unknown. Returns whether it has asked. */
+    boolean askHome(Jid room, boolean isPeriodic) {
+        CallRecord record = records.findWithoutSeats(room);
+        if (record == null
+                || record.settings().protection() != Protection.CONFIGURED
+                || (isPeriodic && record.settings().isComplete())) {
+            return false;
+        }
+        PoolInstance home = pools.instance(room.domain(), record.settings().keeperName);
+        ComponentConnectionEntry connection =
+                home != null && home.isReady() ? pools.localConnectionOf(home.session()) : null;
+        if (connection == null || (isPeriodic && !queries.tryAcquire(room + " " + connection.connection()))) {
+            return false;
+        }
+        writer.accept(
+                connection, Objects.requireNonNull(OwnerVisit.of(record)).query(EmptyRoomRestoration.LIFETIME_ID));
+        return true;
     }
 
     public boolean needsRestoration(Jid call, String session) {
-        CallRecord record = pools.isPool(call.domain()) ? records.findWithoutSeats(call) : null;
+        CallRecord record = records.findWithoutSeats(call);
         return record != null && record.settings().isMissingAt(BridgeInstances.idOf(session));
     }
 
-    /**
-     * Returns null if a session may get a stanza for a call. Otherwise, the caller asks again when the stage completes, or refuses the
-     * stanza if it fails with {@link StanzaErrorException}.
-     */
-    public @Nullable CompletionStage<?> admit(Stanza stanza, Jid call, String session) {
-        Jid from = stanza.from();
-        CallPlacement placement = pools.placements().find(call);
-        Seat seat = from == null || placement == null ? null : records.findSeat(call, from);
-        // The handover of a running call decides about its participants.
-        CallRecord record =
-                (seat == null || !seat.isPresent()) && needsRestoration(call, session) ? records.find(call) : null;
-        if (record == null) {
-            return null;
-        }
-        if (placement != null
-                && !placement.formers().isEmpty()
-                && !record.participants().isEmpty()
-                && !record.isOpenAt(instances.idAt(call, session))) {
-            return CompletableFuture.failedFuture(new StanzaErrorException(BridgeHandover.NOT_READY));
-        }
-        return request(call, session).thenCompose(failure -> {
-            if (failure.isEmpty()) {
-                return Retry.pause(pools.timers(), POLL_INTERVAL);
-            }
-            if (from != null && record.settings().isOwner(from) && Muc.isDestruction(stanza)) {
-                return records.update(call, CallRecord::forgetSettings);
-            }
-            return refuse(stanza, call, session, failure);
-        });
+    /** Returns whether a session must get a room's settings before a user's stanza. The handover of a call decides about its participants. */
+    public boolean isClosedTo(@Nullable Jid user, Jid call, String session) {
+        Seat seat = user == null || pools.placements().find(call) == null ? null : records.findSeat(call, user);
+        return (seat == null || !seat.isPresent()) && needsRestoration(call, session);
     }
 
-    /** The next stanza tries another instance. */
+    /** The caller decides again when the stage completes, or refuses the stanza if it fails with {@link StanzaErrorException}. */
+    public CompletionStage<?> restore(Stanza stanza, Jid call, String session) {
+        CallPlacement placement = pools.placements().find(call);
+        CallRecord record = records.find(call);
+        boolean isHandedOver = placement != null && !placement.formers().isEmpty();
+        if (isHandedOver && record != null && record.hasBegun() && !record.isOpenAt(instances.idAt(call, session))) {
+            return CompletableFuture.failedFuture(new StanzaErrorException(BridgeHandover.NOT_READY));
+        }
+        return request(call, session)
+                .thenCompose(failure -> failure.isEmpty()
+                        ? Retry.pause(pools.timers(), POLL_INTERVAL)
+                        : refuse(stanza, call, session, failure));
+    }
+
+    /** The stanza goes to the room's home if that accepts calls. Otherwise it is refused, and the next one tries another instance. */
     private CompletionStage<Void> refuse(Stanza stanza, Jid call, String session, String reason) {
         String name = instances.nameOf(call.domain(), BridgeInstances.idOf(session));
-        StanzaError error = StanzaError.of(
-                StanzaError.Condition.RECIPIENT_UNAVAILABLE,
-                "this room is protected, and could not be restored on the bridge's present instance, because " + reason
-                        + "; try again later, or ask its owner to destroy it and create it again");
-        recorder.onRefused(stanza);
-        return pools.homes()
-                .updateIfOn(call, name, home -> home.failedOn(name))
-                .handle((marked, failure) -> error)
-                .thenCompose(refusal -> CompletableFuture.failedFuture(new StanzaErrorException(refusal)));
+        AddressHome before = pools.homes().find(call);
+        CompletionStage<?> marked = pools.homes().updateIfOn(call, name, home -> home.failedOn(name));
+        return marked.exceptionally(failure -> null).thenCompose(done -> {
+            String keeper = keeperOf(call);
+            CallPlacement placement = pools.placements().find(call);
+            // A placement that has stayed on this instance after an earlier failure cannot be passed on.
+            boolean isStuck = before == null
+                    || (placement != null && placement.session().equals(session) && before.hasFailedOn(name));
+            if (!isStuck && !name.equals(keeper) && pools.acceptsCalls(call.domain(), keeper)) {
+                return Retry.pause(pools.timers(), POLL_INTERVAL);
+            }
+            recorder.onRefused(stanza);
+            return CompletableFuture.failedFuture(new StanzaErrorException(StanzaError.of(
+                    StanzaError.Condition.RECIPIENT_UNAVAILABLE,
+                    "this room is protected, and waits for the instance of the bridge that has it; it could not be restored on another, because "
+                            + reason + "; try again later")));
+        });
     }
 
     /** Starts the restoration unless it runs. Completes with the reason if it has failed, and otherwise with an empty string. */
@@ -155,29 +184,24 @@ public final class ProtectedRoomGuard {
     }
 
     private void start(Task task) {
-        ComponentConnectionEntry connection = pools.connectionOf(task.session);
+        ComponentConnectionEntry connection = pools.localConnectionOf(task.session);
         CallRecord record = records.findWithoutSeats(task.call);
-        OwnerVisit visit = record == null ? null : OwnerVisit.of(record);
+        Stream<Task> running = restorations.keySet().stream().filter(each -> each.session.equals(task.session));
         if (connection == null
-                || visit == null
-                || !connection.node().equals(pools.cluster().self())
+                || record == null
                 || !needsRestoration(task.call, task.session)
-                || restorations.keySet().stream()
-                                .filter(each -> each.session.equals(task.session))
-                                .count()
-                        >= MAX_RESTORATIONS_PER_INSTANCE
+                || running.count() >= MAX_RESTORATIONS_PER_INSTANCE
                 || restorations.putIfAbsent(task, "") != null) {
             return;
         }
-        new EmptyRoomRestoration(records, instances, connection, visit, stanza -> writer.accept(connection, stanza))
-                .run()
+        new EmptyRoomRestoration(records, instances, connection, record, stanza -> writer.accept(connection, stanza))
+                .run(record.settings())
                 .whenComplete((done, failure) -> {
-                    if (failure == null || FailureCauses.cause(failure) instanceof CancellationException) {
+                    Throwable cause = failure == null ? null : FailureCauses.cause(failure);
+                    if (cause == null || cause instanceof CancellationException) {
                         restorations.remove(task);
                     } else {
-                        onFailed(
-                                task,
-                                String.valueOf(FailureCauses.cause(failure).getMessage()));
+                        onFailed(task, String.valueOf(cause.getMessage()));
                     }
                 });
     }
@@ -187,8 +211,8 @@ public final class ProtectedRoomGuard {
         pools.timers().after(RETRY_DELAY, () -> restorations.remove(task));
         if (warnings.tryAcquire(task.call.domain())) {
             LOG.warn(
-                    "the protected room {} could not be restored on instance={}, because {}; it stays closed until an instance accepts it;"
-                            + " start or undrain instance={}, or let its owner destroy it",
+                    "the protected room {} could not be restored on instance={}, because {}; it waits for its home;"
+                            + " start or undrain instance={}",
                     task.call,
                     instances.nameOf(task.call.domain(), BridgeInstances.idOf(task.session)),
                     reason,

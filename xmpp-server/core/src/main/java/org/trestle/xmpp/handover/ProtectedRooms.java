@@ -1,13 +1,13 @@
 package org.trestle.xmpp.handover;
 
-import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ReadSet;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.xmpp.placement.AddressHome;
-import org.trestle.xmpp.placement.AddressHome.Protection;
+import org.trestle.xmpp.placement.AddressHomeStore;
+import org.trestle.xmpp.placement.CallPlacementStore;
 import org.trestle.xmpp.placement.Pools;
 
 /**
@@ -16,32 +16,41 @@ import org.trestle.xmpp.placement.Pools;
  * @param domains the addresses of the pool
  */
 public record ProtectedRooms(Pools pools, List<String> domains) {
-    /** A home shows its room's settings only after the call, so the records are read too. */
+    /**
+     * A room that may be unavailable without its home.
+     *
+     * @param home the name of the instance, or an empty string if the record does not show it
+     * @param isCertain false if the room opens on another instance whose storage has it
+     */
+    public record Dependent(Jid room, String home, boolean isCertain) {}
+
     public List<Jid> all() {
-        return ReadSet.untracked(() -> sorted(Stream.concat(
-                recorded(settings -> true),
-                pools.homes().all().stream()
-                        .filter(each -> each.protection() != Protection.NONE
-                                && domains.contains(each.address().domain()))
-                        .map(AddressHome::address))));
+        return records().stream().map(each -> each.call).toList();
     }
 
-    /** Returns the rooms of an instance whose records do not suffice to create them on another one. */
-    public List<Jid> dependingOn(String instance) {
-        return ReadSet.untracked(() -> sorted(recorded(
-                settings -> settings.keeperName.equals(instance) && (settings.hasGaps || !settings.isCreationSeen))));
+    /** Returns the rooms without a call whose homes are absent, drained or not working. */
+    public List<Dependent> waiting() {
+        return records().stream()
+                .filter(each -> (each.isTiedToHome() || !each.settings().isComplete()) && !each.hasBegun())
+                .map(each -> new Dependent(each.call, each.settings().keeperName, each.isTiedToHome()))
+                .filter(each -> ReadSet.untracked(() -> !pools.acceptsCalls(each.room.domain(), each.home)))
+                .toList();
     }
 
-    private Stream<Jid> recorded(Predicate<CallSettings> matches) {
-        return domains.stream()
+    /** Forgets a room's settings and home, so that any instance may create it again. The result is false if its record has just changed. */
+    public CompletionStage<Boolean> release(Jid room) {
+        Tables tables = pools.cluster().tables();
+        Change.Builder change = CallRecordStore.erasureOf(tables, room);
+        change.delete(AddressHomeStore.TABLE, CallPlacementStore.keyOf(room));
+        return tables.commit(change.build()).thenApply(outcome -> outcome.applied());
+    }
+
+    private List<CallRecord> records() {
+        return ReadSet.untracked(() -> domains.stream()
                 .filter(pools::isPool)
                 .flatMap(domain ->
                         CallRecordStore.readWithIdleRooms(pools.cluster().tables(), domain).stream())
-                .filter(each -> each.settings().isProtected() && matches.test(each.settings()))
-                .map(each -> each.call);
-    }
-
-    private static List<Jid> sorted(Stream<Jid> rooms) {
-        return rooms.distinct().sorted(Comparator.comparing(Jid::toString)).toList();
+                .filter(each -> each.settings().isProtected())
+                .toList());
     }
 }

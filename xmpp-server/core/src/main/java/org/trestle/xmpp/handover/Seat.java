@@ -132,10 +132,7 @@ final class Seat {
         out.writeUTF(refusedBy);
         out.writeUTF(outcome.name());
         out.writeUTF(outcomeInstance);
-        out.writeInt(knownTo.size());
-        for (String name : knownTo) {
-            out.writeUTF(name);
-        }
+        CallSettings.writeTexts(out, knownTo);
     }
 
     static Seat read(DataInputStream in) throws IOException {
@@ -155,9 +152,7 @@ final class Seat {
         seat.refusedBy = in.readUTF();
         seat.outcome = HandoverOutcome.valueOf(in.readUTF());
         seat.outcomeInstance = in.readUTF();
-        for (int left = in.readInt(); left > 0; left--) {
-            seat.knownTo.add(in.readUTF());
-        }
+        CallSettings.readTexts(in, seat.knownTo);
         return seat;
     }
 }

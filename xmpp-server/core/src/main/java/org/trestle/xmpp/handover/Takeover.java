@@ -39,7 +39,6 @@ final class Takeover {
 
     /** @param isHeld whether the presence from an instance of a call is still valid */
     record Services(
-            Cluster cluster,
             CallRecordStore records,
             BridgeInstances instances,
             GuestReadmitter guests,
@@ -49,6 +48,7 @@ final class Takeover {
             BiPredicate<Jid, String> isHeld) {}
 
     private final Services services;
+    private final Cluster cluster;
     private final String domain;
     private final Lease.Holder holder;
     private final String successor;
@@ -70,6 +70,7 @@ final class Takeover {
 
     Takeover(Services services, String domain, Lease.Holder holder) {
         this.services = services;
+        this.cluster = services.instances().pools().cluster();
         this.domain = domain;
         this.holder = holder;
         this.successor = BridgeInstances.idOf(holder.session());
@@ -108,7 +109,7 @@ final class Takeover {
     void start() {
         // No node may take a pool's successor for a fenced instance. The grant of a lease has waited for that already.
         CompletionStage<?> known = isInPool
-                ? services.cluster().tables().awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
+                ? cluster.tables().awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS)
                 : CompletableFuture.completedFuture(null);
         known.whenComplete((applied, failure) -> services.timers().after(Duration.ZERO, this::runRound));
     }
@@ -153,9 +154,7 @@ final class Takeover {
             return false;
         }
         ComponentConnectionEntry connection = instances.connection(domain, successor);
-        if (connection == null
-                || instances.isStarting(domain, successor)
-                || !services.cluster().serving()) {
+        if (connection == null || instances.isStarting(domain, successor) || !cluster.serving()) {
             readyNanos = null;
         } else if (readyNanos == null) {
             progressNanos = services.timers().nanos();
@@ -165,7 +164,7 @@ final class Takeover {
         if (hasTimedOut() && replayedOver == null && isComplete()) {
             return false;
         }
-        if (connection != null && connection.node().equals(services.cluster().self())) {
+        if (connection != null && connection.node().equals(cluster.self())) {
             replay(connection);
         } else {
             replayedOver = null;
@@ -201,7 +200,7 @@ final class Takeover {
     }
 
     private void observeProgress() {
-        HandoverReport report = HandoverReport.of(calls(), call -> successor);
+        HandoverReport report = HandoverReport.of(calls(), successor);
         if (report.waiting() < fewestWaiting) {
             fewestWaiting = report.waiting();
             progressNanos = services.timers().nanos();

@@ -8,7 +8,8 @@ import org.trestle.protocol.jid.Jid;
 
 /**
  * The instance of a pool that has the state of an address. It names the connector, so it outlasts calls and restarts. While the address
- * has a {@link CallPlacement}, that decides, and the home follows it when it ends.
+ * has a {@link CallPlacement}, that decides, and the home follows it when it ends. For a protected room, it names the instance
+ * that is being tried, and the room's record names the one that has it.
  *
  * @param hasFailed whether the instance has failed to begin a call here, so that the next attempt goes to another
  * @param creator a hash of the principal whose share of the budget contains the home

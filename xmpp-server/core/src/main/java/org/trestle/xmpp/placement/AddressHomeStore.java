@@ -17,7 +17,7 @@ import org.trestle.protocol.jid.Jid;
 
 /** The table of {@link AddressHome}s. Every write depends on the row that it replaces. Stateless and thread-safe. */
 public record AddressHomeStore(Tables tables) {
-    private static final String TABLE = "bridge-homes";
+    public static final String TABLE = "bridge-homes";
 
     public @Nullable AddressHome find(Jid address) {
         Row row = address.local() == null ? null : tables.get(TABLE, CallPlacementStore.keyOf(address));
@@ -63,11 +63,8 @@ public record AddressHomeStore(Tables tables) {
                 () -> {
                     AddressHome home = find(address);
                     CallPlacement placement = new CallPlacementStore(tables).find(address);
-                    boolean isOwn = home != null
-                            && instance.equals(
-                                    placement == null
-                                            ? home.instance()
-                                            : placement.instance().name());
+                    boolean isOwn =
+                            home != null && instance.equals(placement == null ? home.instance() : placement.owner());
                     AddressHome next = isOwn ? update.apply(home) : null;
                     return new OptimisticUpdate.Plan<>(next == null || next.equals(home) ? null : writeOf(next), true);
                 },

@@ -76,13 +76,12 @@ public record CallIdStore(Tables tables) {
             out.writeUTF(call.toString());
             out.writeLong(now.toEpochMilli());
         });
-        return tables.commit(Change.of()
-                        .put(TABLE, scope + ' ' + id, row, read == null ? Change.ABSENT : read.version)
-                        .build())
-                .thenApply(outcome -> {
-                    Entry winner = find(scope, id);
-                    return outcome.applied() || (winner != null && winner.call.equals(call));
-                });
+        Change.Builder change =
+                Change.of().put(TABLE, scope + ' ' + id, row, read == null ? Change.ABSENT : read.version);
+        return tables.commit(change.build()).thenApply(outcome -> {
+            Entry winner = find(scope, id);
+            return outcome.applied() || (winner != null && winner.call.equals(call));
+        });
     }
 
     /** Deletes the old rows of the calls that have ended. A row that is renewed meanwhile stays. */
@@ -91,10 +90,8 @@ public record CallIdStore(Tables tables) {
         return CompletableFuture.allOf(tables.rows(TABLE).stream()
                 .map(CallIdStore::decode)
                 .filter(each -> !each.isYoungerThan(retention, now) && hasEnded.test(each.call))
-                .map(each -> tables.commit(Change.of()
-                                .delete(TABLE, each.key, each.version)
-                                .build())
-                        .toCompletableFuture())
+                .map(each -> Change.of().delete(TABLE, each.key, each.version).build())
+                .map(deletion -> tables.commit(deletion).toCompletableFuture())
                 .toArray(CompletableFuture[]::new));
     }
 }

@@ -56,6 +56,11 @@ public record CallPlacement(
         return separator < 0 ? term : term.substring(0, separator);
     }
 
+    /** Returns the name of the owner. */
+    public String owner() {
+        return instance.name();
+    }
+
     /** Returns the session of the owner. */
     public String session() {
         return withoutRepetition(term);
@@ -84,14 +89,9 @@ public record CallPlacement(
     public CallPlacement passedTo(Lease.Holder successor, Lease ownersLease, Instant now) {
         String session = successor.session();
         boolean isRepeated = terms().anyMatch(each -> withoutRepetition(each).equals(session));
-        return new CallPlacement(
-                call,
-                successor.instance(),
-                isRepeated ? session + TERM_SEPARATOR + now.toEpochMilli() : session,
-                now,
-                asLease(ownersLease).vacated(Lease.Cause.SWITCHED, now, "").history(),
-                State.RUNNING,
-                now);
+        String next = isRepeated ? session + TERM_SEPARATOR + now.toEpochMilli() : session;
+        Lease vacated = asLease(ownersLease).vacated(Lease.Cause.SWITCHED, now, "");
+        return new CallPlacement(call, successor.instance(), next, now, vacated.history(), State.RUNNING, now);
     }
 
     /**
@@ -110,14 +110,8 @@ public record CallPlacement(
         Lease.Ending ending = known == null
                 ? new Lease.Ending(instance, term, since, Lease.Cause.UNREACHABLE)
                 : new Lease.Ending(instance, term, known.time(), known.cause());
-        return new Lease(
-                null,
-                "",
-                List.of(),
-                Stream.concat(Stream.of(ending), formers.stream())
-                        .limit(Lease.MAX_HISTORY)
-                        .toList(),
-                ownersLease.pairing());
+        Stream<Lease.Ending> history = Stream.concat(Stream.of(ending), formers.stream());
+        return new Lease(null, "", List.of(), history.limit(Lease.MAX_HISTORY).toList(), ownersLease.pairing());
     }
 
     byte[] encode() {
@@ -143,14 +137,8 @@ public record CallPlacement(
             for (int left = in.readUnsignedByte(); left > 0; left--) {
                 formers.add(Lease.Ending.read(in));
             }
-            return new CallPlacement(
-                    call,
-                    instance,
-                    term,
-                    since,
-                    formers,
-                    State.valueOf(in.readUTF()),
-                    Instant.ofEpochMilli(in.readLong()));
+            State state = State.valueOf(in.readUTF());
+            return new CallPlacement(call, instance, term, since, formers, state, Instant.ofEpochMilli(in.readLong()));
         });
     }
 }

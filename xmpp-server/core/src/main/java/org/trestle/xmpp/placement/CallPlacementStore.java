@@ -20,12 +20,13 @@ public record CallPlacementStore(Tables tables) {
     public static final String TABLE = "bridge-placements";
 
     /** Neither a domain nor a local part can contain a space. */
-    static String keyOf(Jid call) {
+    public static String keyOf(Jid call) {
         return call.domain() + ' ' + call.local();
     }
 
-    static Jid addressOf(Row row) {
-        String[] parts = row.key().split(" ", 2);
+    /** Returns the address with whose key that of a row begins. */
+    public static Jid addressOf(Row row) {
+        String[] parts = row.key().split(" ", 3);
         return Jid.of(parts[1] + '@' + parts[0]);
     }
 

@@ -132,18 +132,13 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
     /** @param isRefusal whether the instance is known to have answered with an error */
     public CompletionStage<?> recordFailure(String session, CallKind kind, Jid caller, Jid call, boolean isRefusal) {
         Failure failure = new Failure(hashOf(caller), hashOf(call), timers.now(), isRefusal);
-        return update(
-                session,
-                kind,
-                before -> new Outcomes(
-                        before.hasServed,
-                        Stream.concat(
-                                        Stream.of(failure),
-                                        before.failures.stream()
-                                                .filter(each ->
-                                                        each.caller != failure.caller && each.call != failure.call))
-                                .limit(MAX_FAILURES)
-                                .toList()));
+        return update(session, kind, before -> {
+            List<Failure> failures = new ArrayList<>(before.failures);
+            failures.removeIf(each -> each.caller == failure.caller || each.call == failure.call);
+            failures.add(0, failure);
+            return new Outcomes(
+                    before.hasServed, failures.stream().limit(MAX_FAILURES).toList());
+        });
     }
 
     private CompletionStage<?> update(String session, CallKind kind, UnaryOperator<Outcomes> update) {
@@ -152,13 +147,8 @@ public record InstanceHealthStore(Tables tables, Timers timers) {
                 () -> {
                     Outcomes before = of(session, kind);
                     Outcomes after = update.apply(before);
-                    return new OptimisticUpdate.Plan<>(
-                            after.equals(before)
-                                    ? null
-                                    : Change.of()
-                                            .put(TABLE, keyOf(session, kind), encode(after))
-                                            .build(),
-                            true);
+                    Change.Builder change = Change.of().put(TABLE, keyOf(session, kind), encode(after));
+                    return new OptimisticUpdate.Plan<>(after.equals(before) ? null : change.build(), true);
                 },
                 () -> new ClusterUnavailableException("the outcomes of an instance's calls keep changing"));
     }

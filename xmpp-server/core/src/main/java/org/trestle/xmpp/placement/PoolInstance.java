@@ -25,10 +25,6 @@ public record PoolInstance(
         return isReady && drain == Drain.NONE;
     }
 
-    public HostSelector.Candidate<PoolInstance> withCalls(long calls) {
-        return withCalls(calls, 0);
-    }
-
     /** @param failures ranks the instance among those that are ready; a lower number is better */
     public HostSelector.Candidate<PoolInstance> withCalls(long calls, int failures) {
         return new HostSelector.Candidate<>(this, drain, isReady ? failures : Integer.MAX_VALUE, calls);

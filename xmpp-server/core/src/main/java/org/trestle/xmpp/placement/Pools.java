@@ -1,8 +1,10 @@
 package org.trestle.xmpp.placement;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains;
@@ -33,15 +35,17 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
 
     /** Creates the view for callers that ask only about the addresses of components. */
     public static Pools of(Cluster cluster, CallBridges bridges, Timers timers) {
-        return new Pools(
-                cluster,
-                new ConnectorLeases(cluster, timers),
-                address -> bridges.isPool(ComponentAddresses.presumedNameOf(address, bridges::isComponent)),
-                timers);
+        Predicate<String> isPool =
+                each -> bridges.isPool(ComponentAddresses.presumedNameOf(each, bridges::isComponent));
+        return new Pools(cluster, new ConnectorLeases(cluster, timers), isPool, timers);
     }
 
     public boolean isPool(String domain) {
         return isPool.test(domain);
+    }
+
+    public Instant now() {
+        return timers.now();
     }
 
     public CallPlacementStore placements() {
@@ -58,10 +62,20 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
 
     /** Returns the instance with this session, or null. */
     public @Nullable PoolInstance instanceOf(String session) {
-        return instances(ConnectorSessions.domainOf(session)).stream()
-                .filter(each -> each.session().equals(session))
-                .findFirst()
-                .orElse(null);
+        return find(ConnectorSessions.domainOf(session), each -> each.session().equals(session));
+    }
+
+    /** Returns the connected instance with this name, or null. */
+    public @Nullable PoolInstance instance(String domain, @Nullable String name) {
+        return find(domain, each -> each.name().equals(name));
+    }
+
+    private @Nullable PoolInstance find(String domain, Predicate<PoolInstance> matches) {
+        return instances(domain).stream().filter(matches).findFirst().orElse(null);
+    }
+
+    public boolean acceptsCalls(String domain, @Nullable String name) {
+        return find(domain, each -> each.name().equals(name) && each.acceptsCalls()) != null;
     }
 
     public BridgeDrains drains() {
@@ -75,11 +89,9 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
             Lease.Holder holder = lease.holder();
             if (holder != null) {
                 ComponentConnectionEntry connection = connectionOf(holder.session());
-                all.add(new PoolInstance(
-                        holder,
-                        connection,
-                        drains().of(domain, holder.instance().name()),
-                        connection != null && !lease.isYielding() && works(domain, holder)));
+                boolean isReady = connection != null && !lease.isYielding() && works(domain, holder);
+                BridgeDrains.Drain drain = drains().of(domain, holder.instance().name());
+                all.add(new PoolInstance(holder, connection, drain, isReady));
             }
         }
         return all;
@@ -90,7 +102,7 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
         return holder.program() == ProgramState.WORKING
                 || (holder.program() == ProgramState.UNKNOWN
                         && (pingHabit(domain) == PingHabit.IGNORES
-                                || holder.since().plus(REPORT_TIME).isBefore(timers.now())));
+                                || holder.since().plus(REPORT_TIME).isBefore(now())));
     }
 
     /** Returns how the pool's program treats pings, which shows what the silence of a new instance means. */
@@ -104,6 +116,20 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
     /** Returns the connection that receives the stanzas of a connector's session, or null. */
     public @Nullable ComponentConnectionEntry connectionOf(String session) {
         return ConnectorSessions.newestConnection(cluster.directory(), session);
+    }
+
+    /** Returns that connection if it is on this node, and otherwise null. */
+    public @Nullable ComponentConnectionEntry localConnectionOf(String session) {
+        ComponentConnectionEntry connection = connectionOf(session);
+        return connection != null && connection.node().equals(cluster.self()) ? connection : null;
+    }
+
+    public CompletionStage<?> setState(CallPlacement placement, CallPlacement.State state) {
+        return placements().replace(placement.call(), placement, placement.in(state, now()));
+    }
+
+    public boolean isDraining(CallPlacement placement) {
+        return drains().of(placement.call().domain(), placement.owner()) != BridgeDrains.Drain.NONE;
     }
 
     public boolean isLeased(String domain, String session) {

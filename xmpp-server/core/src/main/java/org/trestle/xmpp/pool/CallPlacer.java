@@ -2,6 +2,7 @@ package org.trestle.xmpp.pool;
 
 import com.google.common.hash.Hashing;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -51,9 +52,9 @@ public final class CallPlacer implements AutoCloseable {
     private final Map<Jid, Charge> charges = new HashMap<>();
 
     /** For each session, its placements and, separately, those of them that are not idle together with this node's reservations. */
-    private final Map<String, Integer> placementCounts = new HashMap<>();
+    private final Map<String, Long> placementCounts = new HashMap<>();
 
-    private final Map<String, Integer> loads = new HashMap<>();
+    private final Map<String, Long> loads = new HashMap<>();
 
     /** The placements that this node is committing. */
     private final Map<Jid, CompletableFuture<?>> pending = new HashMap<>();
@@ -87,14 +88,8 @@ public final class CallPlacer implements AutoCloseable {
 
     private void count(@Nullable CallPlacement placement, int change) {
         if (placement != null) {
-            add(placementCounts, placement.session(), change);
-            add(loads, placement.session(), placement.state() == State.IDLE ? 0 : change);
-        }
-    }
-
-    private static void add(Map<String, Integer> counts, String session, int change) {
-        if (counts.merge(session, change, Integer::sum) == 0) {
-            counts.remove(session);
+            HomeBudget.add(placementCounts, placement.session(), change);
+            HomeBudget.add(loads, placement.session(), placement.state() == State.IDLE ? 0 : change);
         }
     }
 
@@ -112,12 +107,12 @@ public final class CallPlacer implements AutoCloseable {
 
         private Reservation(PoolInstance instance) {
             this.instance = instance;
-            add(loads, instance.session(), 1);
+            HomeBudget.add(loads, instance.session(), 1);
         }
 
         void release() {
             synchronized (lock) {
-                add(loads, instance.session(), isReleased ? 0 : -1);
+                HomeBudget.add(loads, instance.session(), isReleased ? 0 : -1);
                 isReleased = true;
             }
         }
@@ -140,7 +135,7 @@ public final class CallPlacer implements AutoCloseable {
             // Nodes that place different calls at once must not all prefer the same one of two equal instances.
             PoolInstance chosen = rule.apply(instances.stream()
                     .sorted(affinityTo(call))
-                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0), penaltyOf(each, caller, pool)))
+                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0L), penaltyOf(each, caller, pool)))
                     .toList());
             return chosen == null ? null : new Reservation(chosen);
         }
@@ -198,8 +193,7 @@ public final class CallPlacer implements AutoCloseable {
             reservation.release();
             return earlier != null ? earlier : CompletableFuture.failedFuture(new StanzaErrorException(NO_ROOM));
         }
-        CallPlacement placement = CallPlacement.on(
-                reservation.instance.holder(), call, state, pools.timers().now());
+        CallPlacement placement = CallPlacement.on(reservation.instance.holder(), call, state, pools.now());
         pools.placements().replace(call, null, placement, home).whenComplete((outcome, failure) -> {
             synchronized (lock) {
                 pending.remove(call);
@@ -219,6 +213,14 @@ public final class CallPlacer implements AutoCloseable {
             }
         });
         return result;
+    }
+
+    /** Passes a call on unless its placement or the home has changed, and releases the reservation. */
+    CompletionStage<?> passOn(CallPlacement from, Reservation to, @Nullable AddressHome home, Instant now) {
+        Jid call = from.call();
+        CallPlacement passed =
+                from.passedTo(to.instance.holder(), pools.leases().of(call.domain(), from.session()), now);
+        return pools.placements().replace(call, from, passed, home).whenComplete((done, failure) -> to.release());
     }
 
     private boolean admitsRow(Principal payer) {

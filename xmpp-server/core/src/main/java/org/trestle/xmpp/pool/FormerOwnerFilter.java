@@ -16,15 +16,10 @@ import org.trestle.xmpp.route.bus.Envelope;
  * Detects the duplicates that a call's new owner cannot know. A sender that resumes while its call moves replays stanzas that the former
  * owner may have handled, so the node with that owner's connection is asked first. Thread-safe.
  */
-final class FormerOwnerFilter {
+record FormerOwnerFilter(Pools pools, Endpoints endpoints) {
     private static final String SUBJECT = "pool-arrived";
 
-    private final Pools pools;
-    private final Endpoints endpoints;
-
-    FormerOwnerFilter(Pools pools, Endpoints endpoints) {
-        this.pools = pools;
-        this.endpoints = endpoints;
+    FormerOwnerFilter {
         pools.cluster().rpc().register(SUBJECT, this::answer);
     }
 

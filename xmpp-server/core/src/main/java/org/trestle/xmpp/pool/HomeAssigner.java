@@ -2,7 +2,6 @@ package org.trestle.xmpp.pool;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +36,7 @@ import org.trestle.xmpp.placement.AddressHomeStore;
 import org.trestle.xmpp.placement.CallPlacement;
 import org.trestle.xmpp.placement.CallPlacement.State;
 import org.trestle.xmpp.placement.HostSelector;
+import org.trestle.xmpp.placement.HostSelector.Candidate;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.policy.JidPriorityClassifier;
@@ -60,7 +60,6 @@ public final class HomeAssigner implements AutoCloseable {
     private static final Duration COUNT_TIME = Duration.ofSeconds(10);
     private static final Duration CLAIM_RETRY_DELAY = Duration.ofMillis(250);
     private static final int MAX_CLAIM_ATTEMPTS = 50;
-    private static final int MAX_DELETIONS_PER_STEP = 1000;
 
     private final Pools pools;
     private final AddressHomeStore homes;
@@ -88,15 +87,8 @@ public final class HomeAssigner implements AutoCloseable {
         this.budget = new HomeBudget(pools);
     }
 
-    private static @Nullable PoolInstance named(@Nullable String name, List<PoolInstance> instances) {
-        return instances.stream()
-                .filter(each -> each.name().equals(name))
-                .findFirst()
-                .orElse(null);
-    }
-
-    private static @Nullable PoolInstance instanceOf(@Nullable AddressHome home, List<PoolInstance> instances) {
-        return home == null ? null : named(home.instance(), instances);
+    private @Nullable PoolInstance instanceOf(@Nullable AddressHome home) {
+        return home == null ? null : pools.instance(home.address().domain(), home.instance());
     }
 
     /**
@@ -106,16 +98,12 @@ public final class HomeAssigner implements AutoCloseable {
     @Nullable
     PoolInstance instanceFor(Jid address) {
         String domain = address.domain();
-        List<PoolInstance> instances = pools.instances(domain);
-        PoolInstance home = instanceOf(homes.find(address), instances);
-
-        return home != null
-                ? home
-                : instances.stream()
-                        .min(Comparator.comparing((PoolInstance each) -> !pools.works(domain, each.holder()))
-                                .thenComparing(each -> each.drain() != Drain.NONE)
-                                .thenComparing(each -> each.holder().since()))
-                        .orElse(null);
+        Comparator<PoolInstance> order = Comparator.comparing(
+                        (PoolInstance each) -> !pools.works(domain, each.holder()))
+                .thenComparing(each -> each.drain() != Drain.NONE)
+                .thenComparing(each -> each.holder().since());
+        PoolInstance home = instanceOf(homes.find(address));
+        return home != null ? home : pools.instances(domain).stream().min(order).orElse(null);
     }
 
     private Principal payerOf(Envelope envelope) {
@@ -157,7 +145,7 @@ public final class HomeAssigner implements AutoCloseable {
         if (placement == null) {
             return;
         }
-        String owner = placement.instance().name();
+        String owner = placement.owner();
         int payer = HomeBudget.creatorOf(priorities.principal(requester));
         homes.updateIfOn(address, owner, home -> {
             AddressHome next = rooms.afterCall(home, owner);
@@ -174,7 +162,7 @@ public final class HomeAssigner implements AutoCloseable {
         Jid address = envelope.recipient().bare();
         List<PoolInstance> instances = pools.instances(address.domain());
         AddressHome home = homes.find(address);
-        PoolInstance current = instanceOf(home, instances);
+        PoolInstance current = instanceOf(home);
         Principal payer = payerOf(envelope);
         // An exchange may be no call at all, so it is not refused for the lack of a placement.
         boolean isCall = use == AddressUse.EXCHANGE ? placer.hasSpareRoom(payer) : use.needsPlacement();
@@ -197,7 +185,7 @@ public final class HomeAssigner implements AutoCloseable {
         if (reservation == null) {
             return use.beginsCall() ? new PoolDecision.Refuse(ALL_DRAINING) : null;
         }
-        AddressHome next = moved(address, home, reservation.instance, standing, payer);
+        AddressHome next = moved(address, home, reservation.instance.name(), standing, payer);
         // A room that stays closed gets no placement.
         boolean isClosed = rooms.needsRestoration(address, reservation.instance.session());
         if (isCall && !isClosed) {
@@ -210,12 +198,10 @@ public final class HomeAssigner implements AutoCloseable {
 
     /** Homes add no load, so a burst of them would all go to the same instance if the load counted. */
     private static @Nullable PoolInstance select(
-            List<HostSelector.Candidate<PoolInstance>> all, boolean isCall, boolean mayBeDraining) {
-        List<HostSelector.Candidate<PoolInstance>> candidates = isCall
-                ? all
-                : all.stream()
-                        .map(each -> new HostSelector.Candidate<>(each.host(), each.drain(), each.penalty(), 0))
-                        .toList();
+            List<Candidate<PoolInstance>> all, boolean isCall, boolean mayBeDraining) {
+        List<Candidate<PoolInstance>> candidates = all.stream()
+                .map(each -> isCall ? each : new Candidate<>(each.host(), each.drain(), each.penalty(), 0))
+                .toList();
         return mayBeDraining ? HostSelector.forRunningCall(candidates) : HostSelector.forNewCall(candidates);
     }
 
@@ -229,24 +215,25 @@ public final class HomeAssigner implements AutoCloseable {
         List<PoolInstance> others = instances.stream()
                 .filter(each -> each.acceptsCalls() && (home == null || !home.hasFailedOn(each.name())))
                 .toList();
-        PoolInstance keeper = named(rooms.keeperOf(address), others);
-        return keeper != null ? List.of(keeper) : others.isEmpty() ? instances : others;
+        String keeperName = rooms.keeperOf(address);
+        List<PoolInstance> keeper =
+                others.stream().filter(each -> each.name().equals(keeperName)).toList();
+        return !keeper.isEmpty() ? keeper : others.isEmpty() ? instances : others;
     }
 
     /** Returns the instances on which a guest's admission may begin a call at an address. */
     List<PoolInstance> candidatesForAdmission(Jid address, @Nullable AddressHome home) {
-        List<PoolInstance> instances = pools.instances(address.domain());
-        PoolInstance current = instanceOf(home, instances);
+        PoolInstance current = instanceOf(home);
         return home != null && current != null && !mustMove(home, current, true, true)
                 ? List.of(current)
-                : candidates(address, home, instances);
+                : candidates(address, home, pools.instances(address.domain()));
     }
 
     /** Returns the home of an address on an instance. */
-    AddressHome moved(Jid address, @Nullable AddressHome home, PoolInstance to, Standing standing, Principal payer) {
-        Instant now = pools.timers().now();
-        return (home == null ? AddressHome.of(address, to.name(), HomeBudget.creatorOf(payer), now) : home)
-                .on(to.name(), standing, now);
+    AddressHome moved(Jid address, @Nullable AddressHome home, String to, Standing standing, Principal payer) {
+        Instant now = pools.now();
+        return (home == null ? AddressHome.of(address, to, HomeBudget.creatorOf(payer), now) : home)
+                .on(to, standing, now);
     }
 
     /** Passes a call to another instance if its own has failed to begin it, and nobody else is in it. Returns null otherwise. */
@@ -254,7 +241,7 @@ public final class HomeAssigner implements AutoCloseable {
     CompletionStage<?> retryElsewhere(CallPlacement placement, Jid caller) {
         Jid call = placement.call();
         AddressHome home = homes.find(call);
-        if (home == null || !home.hasFailedOn(placement.instance().name()) || !handover.isVacantFor(call, caller)) {
+        if (home == null || !home.hasFailedOn(placement.owner()) || !handover.isVacantFor(call, caller)) {
             return null;
         }
         List<PoolInstance> others = pools.instances(call.domain()).stream()
@@ -262,15 +249,10 @@ public final class HomeAssigner implements AutoCloseable {
                 .toList();
         CallPlacer.Reservation next =
                 placer.reserve(call, caller, candidates(call, home, others), HostSelector::forNewCall);
-        if (next == null) {
-            return null;
-        }
-        Instant now = pools.timers().now();
-        CallPlacement passed =
-                placement.passedTo(next.instance.holder(), pools.leases().of(call.domain(), placement.session()), now);
-        return pools.placements()
-                .replace(call, placement, passed, home.on(next.instance.name(), Standing.OFFERED, now))
-                .whenComplete((done, failure) -> next.release());
+        Instant now = pools.now();
+        return next == null
+                ? null
+                : placer.passOn(placement, next, home.on(next.instance.name(), Standing.OFFERED, now), now);
     }
 
     /** Binds an address to the instance that sends from it. Returns what the stanza must wait for, so that its answers find that instance. */
@@ -317,18 +299,13 @@ public final class HomeAssigner implements AutoCloseable {
             Stanza stanza, AddressUse use, Jid address, String session, long startNanos) {
         CallPlacement placement = pools.placements().find(address);
         AddressHome home = homes.find(address);
-        Instant now = pools.timers().now();
         if (placement != null && placement.session().equals(session)) {
-            accept(home, placement.instance().name());
+            accept(home, placement.owner());
             return use.needsPlacement() && placement.state() == State.IDLE
-                    ? pools.placements().replace(address, placement, placement.in(State.RUNNING, now))
+                    ? pools.setState(placement, State.RUNNING)
                     : null;
         }
-        List<PoolInstance> instances = pools.instances(address.domain());
-        PoolInstance sender = instances.stream()
-                .filter(each -> each.session().equals(session))
-                .findFirst()
-                .orElse(null);
+        PoolInstance sender = pools.instanceOf(session);
         if (sender == null) {
             return null;
         }
@@ -338,7 +315,7 @@ public final class HomeAssigner implements AutoCloseable {
         if (placement != null) {
             return rings && rooms.keeperOf(address) == null ? awaitEnd(placement, startNanos) : null;
         }
-        PoolInstance current = instanceOf(home, instances);
+        PoolInstance current = instanceOf(home);
         boolean isOwn = sender.equals(current);
         boolean isFree = home == null
                 || home.standing() == Standing.QUERIED
@@ -347,7 +324,7 @@ public final class HomeAssigner implements AutoCloseable {
             return null;
         }
         Principal payer = priorities.principal(Objects.requireNonNull(stanza.to()));
-        AddressHome next = moved(address, home, sender, Standing.ACCEPTED, payer);
+        AddressHome next = moved(address, home, sender.name(), Standing.ACCEPTED, payer);
         if (rings ? placer.hasRoom(payer) : use.needsPlacement() && placer.hasSpareRoom(payer)) {
             return placer.place(address, placer.reserve(sender), State.RUNNING, payer, next);
         }
@@ -372,11 +349,7 @@ public final class HomeAssigner implements AutoCloseable {
     /** The home stays where it is, so no stanza waits for this commit. The next stanza repeats one that has failed. */
     private void accept(@Nullable AddressHome home, String instance) {
         if (home != null && home.standing() != Standing.ACCEPTED && acceptances.add(home.address())) {
-            homes.updateIfOn(
-                            home.address(),
-                            instance,
-                            each -> each.on(
-                                    instance, Standing.ACCEPTED, pools.timers().now()))
+            homes.updateIfOn(home.address(), instance, each -> each.on(instance, Standing.ACCEPTED, pools.now()))
                     .whenComplete((done, failure) -> acceptances.remove(home.address()));
         }
     }
@@ -384,30 +357,18 @@ public final class HomeAssigner implements AutoCloseable {
     /** Deletes a placement, and leaves its address on the same instance. */
     CompletionStage<?> endPlacement(CallPlacement placement) {
         Jid call = placement.call();
-        String owner = placement.instance().name();
+        String owner = placement.owner();
         AddressHome home = homes.find(call);
-        if (home == null) {
-            Instant now = pools.timers().now();
-            home = AddressHome.of(call, owner, HomeBudget.creatorOf(Principal.SERVER), now)
-                    .on(owner, Standing.ACCEPTED, now);
-        }
-        return pools.placements().replace(call, placement, null, rooms.afterCall(home, owner));
+        AddressHome left = home != null ? home : moved(call, null, owner, Standing.ACCEPTED, Principal.SERVER);
+        return pools.placements().replace(call, placement, null, rooms.afterCall(left, owner));
     }
 
     /** Deletes the homes that exceed the budget or belong to no pool, in the domains that match. */
     CompletionStage<?> forgetExcess(Predicate<String> isResponsible) {
-        List<AddressHome> excess = budget.excess().stream()
-                .filter(each -> isResponsible.test(each.address().domain()))
-                .limit(MAX_DELETIONS_PER_STEP)
-                .toList();
-        List<CompletableFuture<?>> commits = new ArrayList<>();
-        if (!excess.isEmpty()) {
-            pools.cluster()
-                    .tables()
-                    .batch(() -> excess.forEach(
-                            each -> commits.add(homes.deleteIfIdle(each).toCompletableFuture())));
-        }
-        return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
+        return PoolMaintainer.change(
+                pools,
+                budget.excess(),
+                each -> isResponsible.test(each.address().domain()) ? homes.deleteIfIdle(each) : null);
     }
 
     @Override

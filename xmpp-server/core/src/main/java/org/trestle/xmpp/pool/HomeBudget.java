@@ -81,7 +81,7 @@ final class HomeBudget implements AutoCloseable {
         }
     }
 
-    private static <K> void add(Map<K, Long> sums, K key, long change) {
+    static <K> void add(Map<K, Long> sums, K key, long change) {
         if (sums.merge(key, change, Long::sum) == 0) {
             sums.remove(key);
         }

@@ -81,18 +81,10 @@ public final class OutlierDetector implements AutoCloseable {
             return;
         }
         CallKind kind = use == AddressUse.JOIN ? CallKind.JOIN : CallKind.JINGLE;
-        Attempt attempt = new Attempt(
-                call,
-                caller,
-                kind,
-                Objects.hashCode(stanza.id()),
-                session,
-                pools.timers().nanos());
-        if (attempt.equals(attempts.merge(
-                call,
-                attempt,
-                (known, next) ->
-                        known.session.equals(session) && !isOlderThan(ANSWER_TIMEOUT, known) ? known : next))) {
+        long now = pools.timers().nanos();
+        Attempt attempt = new Attempt(call, caller, kind, Objects.hashCode(stanza.id()), session, now);
+        Predicate<Attempt> isOpen = known -> known.session.equals(session) && !isOlderThan(ANSWER_TIMEOUT, known);
+        if (attempt.equals(attempts.merge(call, attempt, (known, next) -> isOpen.test(known) ? known : next))) {
             pools.timers().after(ANSWER_TIMEOUT, () -> {
                 if (attempt.equals(attempts.get(call)) && pools.cluster().serving() && !handover.hasBegun(call)) {
                     onFailure(attempt, true);
@@ -172,14 +164,12 @@ public final class OutlierDetector implements AutoCloseable {
             boolean isCertain = (!isSilence && showsFailure(attempt, isStranger))
                     || !pools.works(attempt.call.domain(), instance.holder())
                     || isSuspected(instance);
-            return pools.homes()
-                    .updateIfOn(
-                            attempt.call,
-                            instance.name(),
-                            home -> (isCertain || home.standing() != Standing.ACCEPTED)
-                                            && (!isSilence || attempts.containsKey(attempt.call))
-                                    ? home.failedOn(instance.name())
-                                    : home);
+            return pools.homes().updateIfOn(attempt.call, instance.name(), home -> {
+                boolean isOpen = !isSilence || attempts.containsKey(attempt.call);
+                return isOpen && (isCertain || home.standing() != Standing.ACCEPTED)
+                        ? home.failedOn(instance.name())
+                        : home;
+            });
         }));
     }
 

@@ -180,12 +180,7 @@ public final class PoolAdmission {
     /** Records that an instance has admitted a guest, and returns the session that has the call. */
     private CompletionStage<String> record(Admission admission, Jid call, String session) {
         return place(call, session)
-                .thenCompose(placed -> ids.record(
-                        admission.domain,
-                        admission.id,
-                        admission.known,
-                        call,
-                        pools.timers().now()))
+                .thenCompose(placed -> ids.record(admission.domain, admission.id, admission.known, call, pools.now()))
                 .thenCompose(isRecorded -> {
                     CallIdStore.Entry winner = isRecorded ? null : ids.find(admission.domain, admission.id);
                     CallPlacement placement = pools.placements().find(winner == null ? call : winner.call());
@@ -199,14 +194,8 @@ public final class PoolAdmission {
         CallPlacement placement = pools.placements().find(call);
         if (placement != null) {
             boolean isReserved = (placement.state() == State.IDLE || placement.state() == State.RESERVED)
-                    && pools.drains().of(call.domain(), placement.instance().name()) == Drain.NONE;
-            return isReserved
-                    ? pools.placements()
-                            .replace(
-                                    call,
-                                    placement,
-                                    placement.in(State.RESERVED, pools.timers().now()))
-                    : CompletableFuture.completedFuture(null);
+                    && !pools.isDraining(placement);
+            return isReserved ? pools.setState(placement, State.RESERVED) : CompletableFuture.completedFuture(null);
         }
         AddressHome home = pools.homes().find(call);
         List<PoolInstance> all = homes.candidatesForAdmission(call, home);
@@ -216,15 +205,12 @@ public final class PoolAdmission {
         // The instance may have been drained or stopped since it was asked, or the address may have another home.
         CallPlacer.Reservation reservation =
                 placer.reserve(call, null, asked.isEmpty() ? all : asked, HostSelector::forNewCall);
+        if (reservation == null) {
+            return noInstance(call.domain());
+        }
         Principal payer = Principal.unauthenticated(call.domain());
-        return reservation == null
-                ? noInstance(call.domain())
-                : placer.place(
-                        call,
-                        reservation,
-                        State.RESERVED,
-                        payer,
-                        homes.moved(call, home, reservation.instance, Standing.OFFERED, payer));
+        AddressHome next = homes.moved(call, home, reservation.instance.name(), Standing.OFFERED, payer);
+        return placer.place(call, reservation, State.RESERVED, payer, next);
     }
 
     private static <T> CompletionStage<T> noInstance(String domain) {

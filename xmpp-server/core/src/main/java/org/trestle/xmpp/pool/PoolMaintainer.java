@@ -146,6 +146,10 @@ public final class PoolMaintainer implements AutoCloseable {
         }
     }
 
+    private void runWhenApplied(String name, String domain, Supplier<CompletionStage<?>> step) {
+        run(name, domain, () -> appliedEverywhere(Duration.ZERO).thenCompose(applied -> step.get()));
+    }
+
     /** Continues on the timers' thread when every node has applied what this one has. */
     private CompletionStage<Void> appliedEverywhere(Duration pause) {
         return cluster.tables()
@@ -153,11 +157,12 @@ public final class PoolMaintainer implements AutoCloseable {
                 .thenCompose(applied -> Retry.pause(timers, pause));
     }
 
-    private CompletionStage<?> change(
-            List<CallPlacement> subjects, Function<CallPlacement, @Nullable CompletionStage<?>> change) {
+    /** Commits the changes of up to {@link #MAX_CHANGES_PER_STEP} subjects in one batch. */
+    static <T> CompletionStage<?> change(
+            Pools pools, List<T> subjects, Function<T, @Nullable CompletionStage<?>> change) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
-        cluster.tables().batch(() -> {
-            for (CallPlacement each : subjects) {
+        pools.cluster().tables().batch(() -> {
+            for (T each : subjects) {
                 CompletionStage<?> commit = commits.size() < MAX_CHANGES_PER_STEP ? change.apply(each) : null;
                 if (commit != null) {
                     commits.add(commit.toCompletableFuture());
@@ -179,10 +184,7 @@ public final class PoolMaintainer implements AutoCloseable {
         if (LeaseAddress.isInPool(address)) {
             run("setting", domain, () -> pools.leases().transfer(address, domain));
         } else {
-            run(
-                    "setting",
-                    domain,
-                    () -> appliedEverywhere(Duration.ZERO).thenCompose(applied -> adopt(domain, holder)));
+            runWhenApplied("setting", domain, () -> adopt(domain, holder));
         }
     }
 
@@ -191,25 +193,18 @@ public final class PoolMaintainer implements AutoCloseable {
                 .filter(call -> placements.find(call) == null)
                 .map(call -> CallPlacement.on(holder, call, State.RUNNING, timers.now()))
                 .toList();
-        return change(missing, each -> placements.replace(each.call(), null, each))
+        String address = LeaseAddress.inPool(domain, holder.instance().name());
+        return change(pools, missing, each -> placements.replace(each.call(), null, each))
                 .thenCompose(placed -> missing.size() > MAX_CHANGES_PER_STEP
                         ? CompletableFuture.completedFuture(null)
-                        : pools.leases()
-                                .transfer(
-                                        domain,
-                                        LeaseAddress.inPool(
-                                                domain, holder.instance().name()))
-                                .thenAccept(transferred -> {}));
+                        : pools.leases().transfer(domain, address).thenAccept(transferred -> {}));
     }
 
     private void passOnLostCalls() {
         for (String owner : placer.owners()) {
             String domain = ConnectorSessions.domainOf(owner);
             if (!pools.isLeased(domain, owner)) {
-                run(
-                        "loss of " + owner,
-                        domain,
-                        () -> appliedEverywhere(Duration.ZERO).thenCompose(applied -> passOnLostCalls(domain, owner)));
+                runWhenApplied("loss of " + owner, domain, () -> passOnLostCalls(domain, owner));
             }
         }
     }
@@ -221,7 +216,7 @@ public final class PoolMaintainer implements AutoCloseable {
         CallParticipants participants = CallParticipants.of(cluster, domain);
         List<PoolInstance> instances = pools.instances(domain);
         Instant now = timers.now();
-        return change(lost, each -> {
+        return change(pools, lost, each -> {
             if (participants.direct().contains(each.call())) {
                 return handover.endDirectSessions(each.call()); // The next tick decides about the rest of the call.
             }
@@ -232,15 +227,8 @@ public final class PoolMaintainer implements AutoCloseable {
     }
 
     private @Nullable CompletionStage<?> passOn(CallPlacement placement, List<PoolInstance> instances, Instant now) {
-        Jid call = placement.call();
-        CallPlacer.Reservation successor = placer.reserve(call, null, instances, HostSelector::forRunningCall);
-        if (successor == null) {
-            return null;
-        }
-        Lease ownersLease = pools.leases().of(call.domain(), placement.session());
-        return placements
-                .replace(call, placement, placement.passedTo(successor.instance.holder(), ownersLease, now))
-                .whenComplete((done, failure) -> successor.release());
+        CallPlacer.Reservation next = placer.reserve(placement.call(), null, instances, HostSelector::forRunningCall);
+        return next == null ? null : placer.passOn(placement, next, null, now);
     }
 
     /** Returns the connected instances whose calls must move, if any instance can take them. */
@@ -260,12 +248,12 @@ public final class PoolMaintainer implements AutoCloseable {
         Set<Jid> immovable = leaving.isEmpty()
                 ? Set.of()
                 : CallParticipants.of(cluster, domain).direct();
-        CompletionStage<?> marked = change(all, each -> {
+        CompletionStage<?> marked = change(pools, all, each -> {
             State next = sessions.contains(each.session()) && !immovable.contains(each.call())
                     ? State.MOVING
                     : State.RUNNING;
             return (each.state() == State.RUNNING || each.state() == State.MOVING) && each.state() != next
-                    ? placements.replace(each.call(), each, each.in(next, timers.now()))
+                    ? pools.setState(each, next)
                     : null;
         });
         return marked.thenCompose(done -> CompletableFuture.allOf(leaving.stream()
@@ -282,7 +270,7 @@ public final class PoolMaintainer implements AutoCloseable {
 
     /** The answer to a ping shows that the owner has handled the calls' stanzas. Until then, they stay where they are. */
     private CompletionStage<?> moveAfterBacklog(String domain, PoolInstance owner) {
-        List<CallPlacement> moving = movingCalls(domain, owner);
+        List<CallPlacement> moving = new ArrayList<>(movingCalls(domain, owner));
         return appliedEverywhere(IN_FLIGHT_TIME)
                 .thenCompose(applied -> requests.send(owner.session(), Iq.Type.GET, PING)
                         .handle((answer, silence) -> silence == null || pools.pingHabit(domain) == PingHabit.IGNORES))
@@ -300,7 +288,8 @@ public final class PoolMaintainer implements AutoCloseable {
                             domain);
                     Instant now = timers.now();
                     Set<Jid> immovable = CallParticipants.of(cluster, domain).direct();
-                    return change(moving, each -> immovable.contains(each.call()) ? null : passOn(each, targets, now))
+                    moving.removeIf(each -> immovable.contains(each.call()));
+                    return change(pools, moving, each -> passOn(each, targets, now))
                             .thenAccept(moved -> {});
                 }));
     }
@@ -312,13 +301,13 @@ public final class PoolMaintainer implements AutoCloseable {
     private CompletionStage<?> endIdleCalls(String domain) {
         List<CallPlacement> all = placements.all(domain);
         if (!pools.isPool(domain)) {
-            return change(all, each -> placements.replace(each.call(), each, null));
+            return change(pools, all, each -> placements.replace(each.call(), each, null));
         }
         CallParticipants participants = CallParticipants.of(cluster, domain);
         Map<String, PoolInstance> owners = new HashMap<>();
         pools.instances(domain).forEach(each -> owners.put(each.session(), each));
         Instant now = timers.now();
-        return change(all, each -> {
+        return change(pools, all, each -> {
             PoolInstance owner = owners.get(each.session());
             CallPlacement next = owner == null ? each : afterCount(each, owner, participants, now);
             if (next == null) {

@@ -31,7 +31,7 @@ public enum PoolOutage {
     public static @Nullable PoolOutage of(Pools pools, String domain) {
         List<PoolInstance> instances = pools.instances(domain);
         PoolInstance chosen = HostSelector.forNewCall(
-                instances.stream().map(each -> each.withCalls(0)).toList());
+                instances.stream().map(each -> each.withCalls(0, 0)).toList());
         if (chosen == null) {
             return instances.isEmpty() ? NO_INSTANCE : ALL_DRAINED;
         }

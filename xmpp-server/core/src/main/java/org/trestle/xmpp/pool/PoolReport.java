@@ -54,21 +54,17 @@ public record PoolReport(
         CallParticipants participants = CallParticipants.of(pools.cluster(), domain);
         Map<String, List<CallPlacement>> calls = pools.placements().all(domain).stream()
                 .filter(each -> each.state() != CallPlacement.State.IDLE || participants.count(each.call()) > 0)
-                .collect(Collectors.groupingBy(each -> each.instance().name()));
+                .collect(Collectors.groupingBy(CallPlacement::owner));
         List<PoolReport> all = new ArrayList<>();
         leases.forEach((name, lease) -> {
             List<CallPlacement> own = calls.getOrDefault(name, List.of());
             Drain drain = pools.drains().of(domain, name);
-            all.add(new PoolReport(
-                    name,
-                    lease.holder(),
-                    lease.history().stream().findFirst().orElse(null),
-                    stateOf(pools, domain, lease.holder(), drain, own.size()),
-                    drain,
-                    own.size(),
-                    own.stream()
-                            .mapToInt(each -> participants.count(each.call()))
-                            .sum()));
+            Lease.Ending ending = lease.history().stream().findFirst().orElse(null);
+            State state = stateOf(pools, domain, lease.holder(), drain, own.size());
+            int users = own.stream()
+                    .mapToInt(each -> participants.count(each.call()))
+                    .sum();
+            all.add(new PoolReport(name, lease.holder(), ending, state, drain, own.size(), users));
         });
         return all;
     }

@@ -6,7 +6,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.protocol.connector.SequenceId;
@@ -188,18 +187,9 @@ public final class PoolRouter {
         }
         if (use.needsPlacement() && placement.state() != State.RUNNING) {
             // A call that has ended on a draining instance is about to lose its placement, and then begins elsewhere.
-            return placement.state() == State.IDLE
-                            && pools.drains()
-                                            .of(
-                                                    call.domain(),
-                                                    placement.instance().name())
-                                    != Drain.NONE
+            return placement.state() == State.IDLE && pools.isDraining(placement)
                     ? PoolDecision.WAIT
-                    : new PoolDecision.Wait(pools.placements()
-                            .replace(
-                                    call,
-                                    placement,
-                                    placement.in(State.RUNNING, pools.timers().now())));
+                    : new PoolDecision.Wait(pools.setState(placement, State.RUNNING));
         }
         return switch (handover.admit(placement, stanza)) {
             case SEND -> send(stanza, use, call, session);
@@ -210,10 +200,12 @@ public final class PoolRouter {
     }
 
     private PoolDecision send(Stanza stanza, AddressUse use, Jid call, String session) {
-        CompletionStage<?> restoration =
-                use == AddressUse.NONE ? null : handover.protectedRooms().admit(stanza, call, session);
-        if (restoration != null) {
-            return new PoolDecision.Wait(restoration);
+        if (use != AddressUse.NONE && handover.protectedRooms().isClosedTo(stanza.from(), call, session)) {
+            CallPlacement placement = pools.placements().find(call);
+            CompletionStage<?> retry =
+                    placement == null || stanza.from() == null ? null : homes.retryElsewhere(placement, stanza.from());
+            return new PoolDecision.Wait(
+                    retry != null ? retry : handover.protectedRooms().restore(stanza, call, session));
         }
         CompletionStage<?> initiation = use == AddressUse.JINGLE_INITIATION && stanza.from() != null
                 ? recordInitiation(stanza, Objects.requireNonNull(stanza.to()), stanza.from(), session)

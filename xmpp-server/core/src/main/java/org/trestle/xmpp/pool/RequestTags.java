@@ -3,6 +3,7 @@ package org.trestle.xmpp.pool;
 import java.util.HexFormat;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.xmpp.handover.ChangeTags;
 
 /**
  * Returns the answer to an IQ request to the instance of a pool that has asked. A request from one of the instance's calls needs no
@@ -18,12 +19,8 @@ final class RequestTags {
         return MARK + HexFormat.of().toHexDigits(session.hashCode()) + MARK;
     }
 
-    private static Iq withId(Iq iq, String id) {
-        return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
-    }
-
     static Iq add(String session, Iq request) {
-        return withId(request, tagOf(session) + request.id());
+        return ChangeTags.withId(request, tagOf(session) + request.id());
     }
 
     static boolean mayBeTaggedAnswer(Stanza stanza) {
@@ -40,7 +37,7 @@ final class RequestTags {
     /** Returns a stanza as the program of this session must receive it. */
     static Stanza remove(Stanza stanza, String session) {
         return stanza instanceof Iq answer && isAnswerFor(answer, session)
-                ? withId(answer, answer.id().substring(tagOf(session).length()))
+                ? ChangeTags.withId(answer, answer.id().substring(tagOf(session).length()))
                 : stanza;
     }
 }

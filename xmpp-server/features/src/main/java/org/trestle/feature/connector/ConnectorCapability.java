@@ -51,6 +51,9 @@ public final class ConnectorCapability {
                     Layer.LOGIN,
                     "A pool has been unable to serve a new call for 15 s: its instances are drained, gone, not working or refuse all calls, or the state is full.",
                     HealthCheckCategory.BRIDGES)
+            .alarm(
+                    WaitingRoomAlarms.TYPE,
+                    "Rooms of a pool have been unavailable for 15 s, because their home is absent or drained, and no other instance can get all of their settings. `about` is the pool's address, followed by that instance.")
             .build();
 
     private ConnectorCapability() {}
@@ -66,6 +69,7 @@ public final class ConnectorCapability {
         node.hooks().addAlarms(new UnresponsiveProgramAlarms(pools.leases(), node.timers()));
         node.hooks().addAlarms(new MissingStandbyAlarms(pools, node.timers()));
         node.hooks().addAlarms(new PoolOutageAlarms(pools, node.callBridges(), node.settings()::domainNames));
+        node.hooks().addAlarms(new WaitingRoomAlarms(pools, node.callBridges(), node.settings()::domainNames));
         node.hooks().addAlarms(new NameConflictAlarms(pools, parts.notes()));
         node.hooks().closeWithNode("the metrics of pools", new PoolMetrics(pools, node.metrics()));
         node.hooks().closeWithNode("the record of components", missing);

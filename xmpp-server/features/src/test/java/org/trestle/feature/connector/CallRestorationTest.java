@@ -29,6 +29,7 @@ import org.trestle.server.TestCluster;
 import org.trestle.xmpp.handover.CallRecordStore;
 import org.trestle.xmpp.handover.HandoverOutcome;
 import org.trestle.xmpp.handover.HandoverReport;
+import org.trestle.xmpp.handover.HandoverReports;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
@@ -536,7 +537,7 @@ final class CallRestorationTest extends BridgeHandoverFixture {
     }
 
     private HandoverReport report() {
-        return HandoverReport.of(
+        return HandoverReports.of(
                 cluster.node(2).tables(),
                 BRIDGE,
                 new ConnectorLeases(cluster.node(2), cluster.timers).of(BRIDGE).holder());

@@ -9,10 +9,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -22,6 +24,7 @@ import org.trestle.protocol.xml.Element;
 /** The memory of a bridge's program with one call, which the first participant moderates. */
 final class FakeCallProgram {
     static final String MUC = "http://jabber.org/protocol/muc";
+    private static final String INFO = "http://jabber.org/protocol/disco#info";
 
     enum Kind {
         /** It has only roles, and refuses all requests. */
@@ -46,6 +49,11 @@ final class FakeCallProgram {
     boolean ignoresRequests;
     boolean isLocked;
 
+    /** Whether it tells the moderators of a change for an absent user, and whether it has service discovery. */
+    boolean announcesChanges = true;
+
+    boolean answersQueries = true;
+
     /** The full JID from which each user has last joined. */
     private final Map<String, Jid> sessions = new HashMap<>();
 
@@ -66,6 +74,10 @@ final class FakeCallProgram {
             remove(name);
         } else if (stanza instanceof Presence presence) {
             join(presence, name);
+        } else if (stanza instanceof Message && stanza.child("x", MUC + "#user") != null) {
+            invite(Jid.of(stanza.child("x", MUC + "#user").firstChild().attribute("to")));
+        } else if (stanza instanceof Iq iq && iq.isRequest() && iq.child("query", INFO) != null) {
+            describe(iq);
         } else if (stanza instanceof Message) {
             chat.add(name + (roles.containsKey(name) ? "" : " from outside") + " to " + roles.keySet());
         } else if (stanza instanceof Iq iq && iq.isRequest() && name != null && !ignoresRequests) {
@@ -107,6 +119,37 @@ final class FakeCallProgram {
         }
     }
 
+    private void describe(Iq query) {
+        boolean isPersistent = config.containsKey("persistentroom");
+        if (!answersQueries) {
+            refuse(query, Condition.SERVICE_UNAVAILABLE);
+        } else if (roles.isEmpty() && !isPersistent) {
+            refuse(query, Condition.ITEM_NOT_FOUND);
+        } else {
+            output.accept(query.result(Element.parse("<query xmlns='%s'><feature var='muc_%s'/></query>"
+                    .formatted(INFO, isPersistent ? "persistent" : "temporary"))));
+        }
+    }
+
+    private void invite(Jid user) {
+        if (config.containsKey("membersonly")) {
+            affiliations.put(user.local(), "member");
+            if (announcesChanges) {
+                roles.keySet()
+                        .forEach(each -> tell(sessions.get(each), "<item affiliation='member' jid='" + user + "'/>"));
+            }
+        }
+        tell(user, "<invite/>");
+    }
+
+    /** Sends a message from the room itself. Each content gets a MUC element of its own. */
+    void tell(Jid user, String... contents) {
+        Element[] all = Stream.of(contents)
+                .map(each -> Element.parse("<x xmlns='" + MUC + "#user'>" + each + "</x>"))
+                .toArray(Element[]::new);
+        output.accept(new Message(Message.Type.NORMAL, user, call, null, null, Payload.of(all)));
+    }
+
     private void request(Iq iq, String sender) {
         Element query = iq.children().get(0);
         Element form = query.child("x", DataForm.NAMESPACE);
@@ -127,11 +170,15 @@ final class FakeCallProgram {
             roles.put(item.attribute("nick"), item.attribute("role"));
             announce(item.attribute("nick"), Presence.Type.AVAILABLE);
         } else {
-            String name = Jid.of(item.attribute("jid")).local();
+            String name = item.attribute("jid") == null
+                    ? item.attribute("nick")
+                    : Jid.of(item.attribute("jid")).local();
             String affiliation = item.attribute("affiliation");
             affiliations.put(name, affiliation);
             if (affiliation.equals("outcast")) {
                 remove(name, "301");
+            } else if (affiliation.equals("none") && config.containsKey("membersonly")) {
+                remove(name, "321");
             } else if (roles.replace(name, affiliation.equals("owner") ? "moderator" : "participant") != null) {
                 announce(name, Presence.Type.AVAILABLE);
             }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -25,15 +26,17 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.handover.ProtectedRooms;
+import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.placement.AddressHome;
 
-/** A protected room of a pool never opens without its protection, also if it moves while it is empty. */
+/** A protected room of a pool never opens without its protection, and waits for its home if no other instance gets all of it. */
 @Tag("slow")
 @Tag("selection")
 final class PoolProtectionTest extends PoolFixture {
     private final Peer ann = user("ann");
     private final Peer eve = user("eve");
     private final Peer ben = user("ben");
+    private final ProtectedRooms rooms = new ProtectedRooms(pools, List.of(BRIDGE));
     private final Instance first;
     private final Instance second;
     private int requests;
@@ -89,18 +92,203 @@ final class PoolProtectionTest extends PoolFixture {
         assertEquals(second.room.affiliations, first.room.affiliations);
     }
 
+    /** The record is older than the home's storage after a restore, or after a change in the program's own interface. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRestartedHomeThatHasTheRoomDecidesAlone(boolean hasGaps) throws Exception {
+        protect("1");
+        if (hasGaps) {
+            leaveGap();
+        }
+        leave(ann, "room");
+        first.stop();
+        first.room.config.put("roomsecret", "changed");
+        restart(first);
+
+        assertAnswer(ben, "sesame", "not-authorized");
+        assertAnswer(ben, "changed", "participant");
+    }
+
     @Test
-    void aRestartedInstanceWithOutdatedStorageGetsThePasswordAndTheBans() throws Exception {
+    void aHomeThatHasLostTheRoomOpensAlthoughItRefusesTheRecord() throws Exception {
         protect("1");
         leave(ann, "room");
         first.stop();
-        Instance restarted = start("a");
-        restarted.room.config.put("persistentroom", "1");
-        restarted.room.affiliations.putAll(Map.of("ann", "owner", "eve", "member"));
+        start("a").room.refusesRequests = true;
+
+        assertAnswer(ben, "", "201");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"outcast, forbidden", "none, registration-required"})
+    void aChangeByNicknameMovesWithItsCall(String affiliation, String refusal) throws Exception {
+        setHandover();
+        configure("roomname", "daily");
+        for (String name : List.of("ben", "eve")) {
+            affiliate(ann, name, "member");
+        }
+        configure("membersonly", "1");
+        join(ben, "room");
+        join(eve, "room");
+        ask(ann, "admin", "<item nick='eve' affiliation='" + affiliation + "'/>");
+        first.stop();
+        pass(5);
+
+        assertEquals(Set.of("ann", "ben"), second.room.roles.keySet());
+        assertAnswer(eve, "", refusal);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anInvitedMemberMovesWithTheRoom(boolean isAnnounced) throws Exception {
+        protect("1");
+        configure("membersonly", "1");
+        first.room.announcesChanges = isAnnounced;
+        invite("ben");
+        leave(ann, "room");
+        first.stop();
+
+        assertAnswer(ben, "sesame", "affiliation='member'");
+    }
+
+    @Test
+    void aNewOwnerStaysOneIfTheInstanceFailsBeforeItsPresence() throws Exception {
+        setHandover();
+        protect("1");
+        assertAnswer(ben, "sesame", "participant");
+        first.answers = false;
+        affiliate(ann, "ben", "owner");
+        first.peer.send(((Iq) first.received.get(first.received.size() - 1)).result());
+        first.answers = true;
+        leave(ann, "room");
+        first.stop();
+        pass(3);
+
+        assertEquals("owner", second.room.affiliations.get("ben"));
+    }
+
+    @Test
+    void onlyTheAnnouncementsOfTheHomeChangeTheRecord() throws Exception {
+        protect("1");
+        String promotion = "<item affiliation='owner' jid='" + eve.jid.bare() + "'/>";
+        first.room.tell(ann.jid, "<item affiliation='admin' jid='cy@" + TestCluster.DOMAIN + "'/>");
+        first.room.tell(ann.jid, promotion + "<decline/>");
+        first.room.tell(ann.jid, promotion, "<invite/>");
+        invite("ben");
+        leave(ann, "room");
+        pass(40);
+        second.room.tell(ann.jid, promotion);
+        pass(1);
+        first.stop();
 
         assertAnswer(eve, "sesame", "forbidden");
-        assertAnswer(ben, "guess", "not-authorized");
-        assertAnswer(ben, "sesame", "participant");
+        assertEquals(Map.of("ann", "owner", "cy", "admin", "eve", "outcast"), second.room.affiliations);
+    }
+
+    /** The owner of the copy on the second instance is neither the creator nor the present owner. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOldCopyGetsTheRoomFromItsFormerOwner(boolean isDuringCall) throws Exception {
+        setHandover();
+        protect("1");
+        affiliate(ann, "ben", "owner");
+        affiliate(ben, "ann", "outcast");
+        second.room.config.putAll(first.room.config);
+        second.room.affiliations.putAll(first.room.affiliations);
+        affiliate(ben, "ann", "owner");
+        affiliate(ben, "eve", "owner");
+        affiliate(eve, "ann", "outcast");
+        affiliate(eve, "ben", "outcast");
+        if (isDuringCall) {
+            assertAnswer(eve, "sesame", "owner");
+        }
+        first.stop();
+        pass(5);
+
+        assertEquals(isDuringCall ? Set.of("eve") : Set.of(), second.room.roles.keySet());
+        assertAnswer(ben, "sesame", "forbidden");
+        assertEquals(first.room.affiliations, second.room.affiliations);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"after the call", "during a long call"})
+    void aTemporaryRoomWithAGapDoesNotWaitForItsHome(String failure) throws Exception {
+        protect("");
+        leaveGap();
+        if (failure.startsWith("after")) {
+            leave(ann, "room");
+        }
+        pass(failure.startsWith("after") ? 5 : 31);
+        first.stop();
+
+        assertEquals(List.of(), rooms.all());
+        assertAnswer(eve, "", "201");
+    }
+
+    @Test
+    void aGapKeepsTheDeclarationOfATemporaryRoom() throws Exception {
+        protect("0");
+        leaveGap();
+
+        assertEquals(List.of(), rooms.all());
+    }
+
+    @Test
+    void aRoomThatIsPersistentByDefaultStaysProtected() throws Exception {
+        first.room.config.put("persistentroom", "1");
+        protect("");
+        leave(ann, "room");
+        pass(40);
+
+        assertEquals(
+                AddressHome.Protection.PERSISTENT,
+                pools.homes().find(call("room")).protection());
+    }
+
+    @Test
+    void anAddressWhoseHomeSaysNothingOfItsLifetimeOpensThereAgain() throws Exception {
+        first.room.answersQueries = false;
+        protect("");
+        leaveGap();
+        leave(ann, "room");
+        pass(40);
+        first.stop();
+        assertAnswer(eve, "", "waits for the instance");
+
+        start("a");
+        assertAnswer(eve, "", "201");
+    }
+
+    @Test
+    void aCallWithAGapContinuesOnItsRestartedHome() throws Exception {
+        setHandover();
+        second.stop();
+        configure("persistentroom", "1");
+        leaveGap();
+        first.stop();
+
+        assertEquals(Set.of("ann"), restart(first).room.roles.keySet());
+    }
+
+    @Test
+    void anAlarmNamesAWaitingRoomUntilItIsReleased() throws Exception {
+        WaitingRoomAlarms alarms =
+                new WaitingRoomAlarms(pools, cluster.node(0).callBridges, () -> List.of(TestCluster.DOMAIN));
+        protect("1");
+        leaveGap();
+        leave(ann, "room");
+        assertEquals(List.of(), alarms.now());
+        first.stop();
+        pass(5);
+        assertEquals(List.of(), alarms.now());
+        pass(15);
+        Alarm alarm = alarms.now().get(0);
+        assertEquals(BRIDGE + " a", alarm.about());
+        assertTrue(alarm.toString().contains(call("room").toString()), alarm::toString);
+
+        assertTrue(TestCluster.await(rooms.release(call("room"))));
+        assertAnswer(eve, "", "201");
+        assertEquals(List.of(), alarms.now());
     }
 
     @ParameterizedTest
@@ -232,9 +420,10 @@ final class PoolProtectionTest extends PoolFixture {
         assertEquals(1, reportOf(first).participants());
     }
 
-    @Test
-    void aRoomStaysClosedAfterAFailedHandoverUntilItsOwnerDestroysIt() throws Exception {
-        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
+    @ParameterizedTest
+    @ValueSource(ints = {0, 40})
+    void aRoomWaitsAfterAFailedHandoverAndOpensWhenItsHomeReturns(int seconds) throws Exception {
+        setHandover();
         protect("1");
         second.room.refusesRequests = true;
         first.stop();
@@ -242,24 +431,39 @@ final class PoolProtectionTest extends PoolFixture {
         assertTrue(received(ann).contains("could not be restored"));
 
         assertAnswer(eve, "", "this room is protected");
-        ask(eve, "owner", "<destroy/>");
-        assertAnswer(eve, "", "this room is protected");
         ask(ann, "owner", "<destroy/>");
-        assertAnswer(ann, "", "201");
+        assertAnswer(ann, "", "this room is protected");
+        assertEquals(List.of(new Dependent(call("room"), "a", true)), rooms.waiting());
+
+        pass(seconds);
+        restart(first);
+        assertAnswer(eve, "sesame", "forbidden");
+        assertAnswer(ben, "sesame", "participant");
+        assertEquals(List.of(), rooms.waiting());
     }
 
     @Test
-    void aRoomWithAnIncompleteRecordStaysClosed() throws Exception {
+    void theFirstJoinAfterAFailedHandoverFindsTheHomeThatHasReturned() throws Exception {
+        setHandover();
+        protect("1");
+        leaveGap();
+        first.stop();
+        pass(4);
+        restart(first);
+
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    @Test
+    void aRoomWithAnIncompleteRecordWaitsForItsHome() throws Exception {
         protect("1");
         configure("roomdesc", "x".repeat(9000));
-        ProtectedRooms rooms = new ProtectedRooms(pools, List.of(BRIDGE));
         assertEquals(List.of(call("room")), rooms.all());
-        assertEquals(List.of(), rooms.dependingOn("a"));
         configure("roomname", "x".repeat(9000));
-        assertEquals(List.of(call("room")), rooms.dependingOn("a"));
-        assertEquals(List.of(), rooms.dependingOn("b"));
         leave(ann, "room");
+        assertEquals(List.of(), rooms.waiting());
         first.stop();
+        assertEquals(List.of(new Dependent(call("room"), "a", true)), rooms.waiting());
 
         assertAnswer(eve, "", "has not seen all of its settings");
     }
@@ -357,6 +561,31 @@ final class PoolProtectionTest extends PoolFixture {
         return instance;
     }
 
+    /** Starts an instance again with its storage. */
+    private Instance restart(Instance stopped) throws Exception {
+        Instance next = new Instance(stopped.name, 1);
+        next.room = new FakeCallProgram(FakeCallProgram.Kind.STANDARD, call("room"), next.peer::send);
+        next.room.config.putAll(stopped.room.config);
+        next.room.affiliations.putAll(stopped.room.affiliations);
+        pass(4);
+        return next;
+    }
+
+    private void setHandover() throws Exception {
+        TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
+    }
+
+    private void leaveGap() throws Exception {
+        configure("roomdesc", "x".repeat(17_000));
+    }
+
+    private void invite(String name) throws Exception {
+        Element invitation = Element.parse(
+                "<x xmlns='%s#user'><invite to='%s@%s'/></x>".formatted(FakeCallProgram.MUC, name, TestCluster.DOMAIN));
+        ann.send(new Message(Message.Type.NORMAL, call("room"), null, "i", null, Payload.of(invitation)));
+        pass(1);
+    }
+
     private void protect(String persistent) throws Exception {
         if (!persistent.isEmpty()) {
             configure("persistentroom", persistent);
@@ -366,7 +595,11 @@ final class PoolProtectionTest extends PoolFixture {
     }
 
     private void ban(String name) throws Exception {
-        ask(ann, "admin", "<item jid='" + name + "@" + TestCluster.DOMAIN + "' affiliation='outcast'/>");
+        affiliate(ann, name, "outcast");
+    }
+
+    private void affiliate(Peer sender, String name, String affiliation) throws Exception {
+        ask(sender, "admin", "<item jid='" + name + "@" + TestCluster.DOMAIN + "' affiliation='" + affiliation + "'/>");
     }
 
     private void configure(String field, String value) throws Exception {

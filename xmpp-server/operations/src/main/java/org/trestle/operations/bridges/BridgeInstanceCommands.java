@@ -25,6 +25,7 @@ import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -47,6 +48,7 @@ import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
+import org.trestle.xmpp.handover.ProtectedRooms;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
@@ -58,6 +60,7 @@ import org.trestle.xmpp.pool.PoolReport;
 public final class BridgeInstanceCommands implements InstanceSwitch.Connections {
     private static final int MAX_FAILOVERS = 5;
     private static final int MAX_UNKNOWN_ADDRESSES = 5;
+    private static final int MAX_RELEASED_ROOMS_LISTED = 100;
 
     /** This equals the default response timeout of a connector's program. */
     private static final Duration SWITCH_TIMEOUT = Duration.ofSeconds(12);
@@ -102,8 +105,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                         BridgeInstanceCommands::switchOver),
                 CommandDefinition.change(
                         "xmpp callbridge retire-standby",
-                        "<name>",
-                        "ends the alarm for a standby that will not return, and forgets the disconnected instances of a pool",
+                        "<name> [--force]",
+                        "ends the alarm for a standby that will not return, and forgets the disconnected instances of a pool;"
+                                + " --force: also if rooms that wait for them lose their protection",
                         BridgeInstanceCommands::retireStandby));
     }
 
@@ -202,7 +206,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 ConnectorLeases.isComponent(address)
                         && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE,
                 false,
-                null);
+                null,
+                List.of());
     }
 
     private BridgeStatus statusOfPool(
@@ -233,7 +238,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 endings,
                 false,
                 true,
-                PoolOutage.of(pools, address));
+                PoolOutage.of(pools, address),
+                new ProtectedRooms(pools, List.of(address)).waiting());
     }
 
     private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {
@@ -372,6 +378,28 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                     request.argument(0)
                             + " still has a standby; stop its program and connector, and try again after 15 s");
         }
+        ProtectedRooms rooms = new ProtectedRooms(pools, addresses);
+        List<ProtectedRooms.Dependent> orphans = rooms.waiting().stream()
+                .filter(each -> pools.instance(each.room().domain(), each.home()) == null)
+                .toList();
+        String listed = String.join(
+                ", ",
+                BridgeStatus.describe(orphans, MAX_RELEASED_ROOMS_LISTED, each -> " of " + BridgeStatus.homeOf(each)));
+        if (!orphans.isEmpty() && !request.has("--force")) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "these rooms would lose their passwords, bans and members: " + listed
+                            + "; start their instances, or run \"xmpp callbridge retire-standby " + request.argument(0)
+                            + " --force\" to release them; nothing was changed");
+        }
+        for (ProtectedRooms.Dependent each : orphans) {
+            if (!Await.done(rooms.release(each.room()), Await.CHANGE_TIMEOUT)) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "the room " + TerminalEscaper.of(each.room().toString())
+                                + " has just changed, so it and the following ones were not released; run the command again");
+            }
+        }
         Await.each(addresses, leases::retireStandby);
         Await.each(
                 addresses.stream()
@@ -379,10 +407,15 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                         .toList(),
                 leases::forget);
         String names = String.join(", ", addresses);
-        return Confirmation.of(
-                addresses.stream().allMatch(this::isPool)
-                        ? "the disconnected instances of " + names + " are no longer expected"
-                        : "no standby is expected for " + names + " until one connects");
+        String retired = addresses.stream().allMatch(this::isPool)
+                ? "the disconnected instances of " + names + " are no longer expected"
+                : "no standby is expected for " + names + " until one connects";
+        return orphans.isEmpty()
+                ? Confirmation.of(retired)
+                : Confirmation.of(
+                        retired,
+                        "released, so that the next user creates them again or enters another instance's copy: "
+                                + listed);
     }
 
     @Override

@@ -250,10 +250,14 @@ public final class BridgePoolCommands {
         if (report.total() > 0) {
             lines.add(report.summary());
         }
-        List<Jid> rooms = new ProtectedRooms(pools, addressesOf(target.bridge())).dependingOn(target.instance());
+        List<Jid> rooms = new ProtectedRooms(pools, addressesOf(target.bridge()))
+                .waiting().stream()
+                        .filter(each -> each.home().equals(target.instance()))
+                        .map(ProtectedRooms.Dependent::room)
+                        .toList();
         if (!rooms.isEmpty()) {
             lines.add(
-                    "these rooms may stay closed until it is undrained, because the cluster has not seen all of their settings: "
+                    "these rooms may wait until it is undrained, because the cluster cannot give another instance all of their settings: "
                             + describe(rooms));
         }
         lines.add(undo);

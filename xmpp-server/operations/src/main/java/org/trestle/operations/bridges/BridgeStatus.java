@@ -4,15 +4,19 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.BacklogOutput;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.Backlog;
+import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.pool.PoolOutage;
 import org.trestle.xmpp.pool.PoolReport;
@@ -25,6 +29,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * @param failovers the latest changes of its instance or node, newest first
  * @param isDraining whether the whole bridge is drained
  * @param outage null unless it is a pool that cannot serve a new call
+ * @param waitingRooms the rooms of a pool that depend on an instance that accepts no calls
  */
 public record BridgeStatus(
         String address,
@@ -35,7 +40,10 @@ public record BridgeStatus(
         List<Failover> failovers,
         boolean isDraining,
         boolean isPool,
-        @Nullable PoolOutage outage) {
+        @Nullable PoolOutage outage,
+        List<Dependent> waitingRooms) {
+    private static final int MAX_ROOM_LINES = 20;
+
     /**
      * @param name null for a connection without a lease
      * @param role {@code active}, {@code starting}, {@code unresponsive}, {@code unreachable} or {@code standby}; in a pool, the label of a
@@ -136,6 +144,11 @@ public record BridgeStatus(
             .with("at", OutputSchema.TEXT, BridgeStatus::timeOf)
             .with("cause", OutputSchema.TEXT, Disconnect::cause);
 
+    private static final OutputFields<Dependent> ROOM = OutputFields.<Dependent>of()
+            .with("room", OutputSchema.TEXT, each -> each.room().toString())
+            .with("home", OutputSchema.TEXT, Dependent::home)
+            .with("certain", OutputSchema.FLAG, Dependent::isCertain);
+
     private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
             .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
             .optional("Pool", "pool", OutputSchema.TEXT, BridgeStatus::poolText)
@@ -144,6 +157,13 @@ public record BridgeStatus(
                     "instances",
                     OutputSchema.column(OutputSchema.TEXT),
                     each -> each.instances.stream().map(Instance::text).toList())
+            .optional(
+                    "Room",
+                    "waitingRooms",
+                    OutputSchema.column(OutputSchema.TEXT),
+                    each -> each.waitingRooms.isEmpty()
+                            ? null
+                            : describe(each.waitingRooms, MAX_ROOM_LINES, BridgeStatus::waitOf))
             .with(
                     "Connected to",
                     "connectedTo",
@@ -164,6 +184,10 @@ public record BridgeStatus(
             .optional("pool", OutputSchema.FLAG, each -> each.isPool ? true : null)
             .optional("outage", OutputSchema.TEXT, each -> each.outage == null ? null : each.outage.reason())
             .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
+            .optional(
+                    "waitingRooms",
+                    OutputSchema.list(ROOM),
+                    each -> each.waitingRooms.isEmpty() ? null : each.waitingRooms)
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
@@ -189,10 +213,34 @@ public record BridgeStatus(
     public String summary() {
         return address + ": " + (nodes.isEmpty() ? "NOT CONNECTED" : "connected to " + String.join(", ", nodes))
                 + (isDraining ? "; draining" : "") + (outage == null ? "" : "; the pool " + poolText())
+                + (waitingRooms.stream().anyMatch(Dependent::isCertain) ? "; rooms wait for their home" : "")
                 + (lastingBacklog == null ? "" : "; lasting backlog of " + lastingBacklog.describe())
                 + instances.stream()
                         .map(each -> "; " + each.role + " at " + each.host + each.load())
                         .collect(Collectors.joining());
+    }
+
+    /** Returns a line for each of the first rooms, and one that counts the others. */
+    static List<String> describe(List<Dependent> rooms, int limit, Function<Dependent, String> suffix) {
+        Stream<String> lines = rooms.stream()
+                .limit(limit)
+                .map(each -> TerminalEscaper.of(each.room().toString()) + suffix.apply(each));
+        return Stream.concat(
+                        lines,
+                        Stream.ofNullable(
+                                rooms.size() > limit
+                                        ? "and " + (rooms.size() - limit)
+                                                + " more, which \"xmpp callbridge status --json\" lists"
+                                        : null))
+                .toList();
+    }
+
+    static String homeOf(Dependent room) {
+        return room.home().isEmpty() ? "an unknown instance" : room.home();
+    }
+
+    private static String waitOf(Dependent room) {
+        return " waits for " + homeOf(room) + (room.isCertain() ? "" : ", unless another instance has it in storage");
     }
 
     private static Instant timeOf(Disconnect disconnect) {

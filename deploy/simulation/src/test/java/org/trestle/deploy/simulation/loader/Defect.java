@@ -152,6 +152,14 @@ public enum Defect {
     POOL_IGNORES_OUTGOING_CALLS("HomeRule"),
     /** An empty room moves without its settings. */
     POOL_OPENS_UNPROTECTED("ProtectionRule"),
+    /** The record ignores invitations, and the changes that a room announces. */
+    POOL_IGNORES_ANNOUNCEMENTS("MemberRule"),
+    /** A change that names a nickname leaves a gap in the record. */
+    POOL_FORGETS_NICKNAMES("RefusalRule"),
+    /** An old copy of a room gets only the requests of the present owner. */
+    POOL_FORGETS_FORMER_OWNERS("RefusalRule"),
+    /** A home that has restarted is treated like any other instance. */
+    POOL_DISTRUSTS_HOME("ReturnRule"),
     /** Only the load decides where a new call goes. */
     POOL_IGNORES_FAILURES("OutlierRule"),
     /** Every error counts against the instance. */

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -220,6 +221,10 @@ public final class Patches {
             defect(Defect.POOL_FORGETS_ASKER, "RequestTags", "add", request -> request),
             defect(Defect.POOL_IGNORES_OUTGOING_CALLS, "HomeAssigner", "claim", NOTHING),
             defect(Defect.POOL_OPENS_UNPROTECTED, "ProtectedRoomGuard", "needsRestoration", call -> false),
+            defect(Defect.POOL_IGNORES_ANNOUNCEMENTS, "Muc", "announcementOf", message -> null),
+            defect(Defect.POOL_FORGETS_NICKNAMES, "CallRecord", "userOf", nickname -> null),
+            defect(Defect.POOL_FORGETS_FORMER_OWNERS, "CallSettings", "ownerTransfers", none -> Stream.empty()),
+            defect(Defect.POOL_DISTRUSTS_HOME, "CallRecord", "isHome", name -> false),
             defect(Defect.POOL_IGNORES_FAILURES, "CallPlacer", "penaltyOf", instance -> 0),
             defect(
                     Defect.POOL_BLAMES_WRONG_PASSWORDS,

@@ -118,9 +118,11 @@ public final class PoolWorkload {
     private final Map<Stay, Jid> seats = new HashMap<>();
     private final Duration step;
     private final PoolRoomWorkload rooms;
+    private final PoolMemberWorkload members;
     private final PoolPhoneWorkload phones;
     private @Nullable Duration maxDelay;
     private boolean usersComeAndGo;
+    private boolean hasDrained;
     private boolean talks = true;
     private int stays;
     private int messages;
@@ -139,12 +141,26 @@ public final class PoolWorkload {
             users.add(new User(cluster, "user" + i));
         }
         rooms = new PoolRoomWorkload(world, cluster, this);
+        members = new PoolMemberWorkload(world, cluster, this);
         phones = new PoolPhoneWorkload(world, cluster, this, callHabits);
         act();
     }
 
     public PoolRoomWorkload rooms() {
         return rooms;
+    }
+
+    public PoolMemberWorkload members() {
+        return members;
+    }
+
+    /** Records that an instance is drained in this period. */
+    public void onDrain() {
+        hasDrained = true;
+    }
+
+    boolean hasDrained() {
+        return hasDrained;
     }
 
     public PoolPhoneWorkload phones() {
@@ -177,6 +193,7 @@ public final class PoolWorkload {
     public boolean areUsersOnline() {
         return users.stream().allMatch(each -> each.host.term() != null)
                 && rooms.areUsersOnline()
+                && members.areUsersOnline()
                 && phones.isUserOnline();
     }
 
@@ -212,6 +229,7 @@ public final class PoolWorkload {
     public void leaveAll() {
         users.forEach(this::leave);
         rooms.leaveAll();
+        members.leaveAll();
         phones.hangUpAll();
     }
 
@@ -259,6 +277,7 @@ public final class PoolWorkload {
         }
         if (usersComeAndGo) {
             rooms.act();
+            members.act();
             phones.act();
         }
         User user = world.any(users);
@@ -411,6 +430,8 @@ public final class PoolWorkload {
     /** Begins a new period, in which every instance is expected to work. */
     public void settle() {
         rooms.settle();
+        members.settle();
+        hasDrained = false;
         phones.settle();
         instances.forEach(each -> each.setDisturbed(false));
         for (User user : users) {

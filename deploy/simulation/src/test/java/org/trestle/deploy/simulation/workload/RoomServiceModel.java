@@ -1,24 +1,28 @@
 package org.trestle.deploy.simulation.workload;
 
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 
-/** The rooms of one instance that have owners, passwords and bans (XEP-0045), and can be persistent. */
+/** The rooms of one instance that have owners, passwords, members and bans (XEP-0045), and can be persistent. */
 public final class RoomServiceModel {
     static final String PREFIX = "room";
     static final String MUC = "http://jabber.org/protocol/muc";
     static final String SECRET = "muc#roomconfig_roomsecret";
     static final String PERSISTENT = "muc#roomconfig_persistentroom";
+    static final String MEMBERS_ONLY = "muc#roomconfig_membersonly";
+    private static final String INFO = "http://jabber.org/protocol/disco#info";
 
     /** How the program treats the first join of a room. A broken one still answers pings, and serves its other rooms. */
     public enum NewRooms {
@@ -43,7 +47,10 @@ public final class RoomServiceModel {
 
     private final Map<Jid, Settings> storage;
     private final Map<Jid, Settings> cache = new HashMap<>();
-    private final Map<Jid, Set<Jid>> occupants = new HashMap<>();
+
+    /** The occupants' addresses, by room and user. */
+    private final Map<Jid, Map<Jid, Jid>> occupants = new HashMap<>();
+
     private final Consumer<Stanza> output;
     private NewRooms newRooms = NewRooms.CREATED;
 
@@ -61,24 +68,65 @@ public final class RoomServiceModel {
         occupants.clear();
     }
 
+    /** Stores a room as another instance has it now, unless this one has a copy. */
+    void copyFrom(RoomServiceModel other, Jid room) {
+        Settings settings = other.storage.get(room);
+        if (settings != null) {
+            storage.putIfAbsent(room, settings.copy());
+        }
+    }
+
     void handle(Stanza stanza) {
         Jid room = stanza.to().bare();
         Settings settings = cache.computeIfAbsent(
                 room, same -> storage.containsKey(room) ? storage.get(room).copy() : null);
-        Set<Jid> present = occupants.computeIfAbsent(room, first -> new HashSet<>());
-        if (stanza instanceof Iq iq && iq.isRequest()) {
+        Map<Jid, Jid> present = occupants.computeIfAbsent(room, first -> new LinkedHashMap<>());
+        if (stanza instanceof Iq iq && iq.type() == Iq.Type.GET && settings != null) {
+            String lifetime = settings.isPersistent() ? "muc_persistent" : "muc_temporary";
+            output.accept(iq.result(
+                    Element.parse("<query xmlns='%s'><feature var='%s'/></query>".formatted(INFO, lifetime))));
+        } else if (stanza instanceof Iq iq && iq.isRequest()) {
             configure(iq, settings);
+        } else if (stanza instanceof Message message && !message.isError() && present.containsKey(message.from())) {
+            invite(message, settings);
         } else if (stanza instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
             if (settings == null) {
                 create(presence);
             } else {
                 join(presence, settings);
             }
-        } else if (stanza instanceof Presence presence && !presence.isError() && present.remove(presence.from())) {
+        } else if (stanza instanceof Presence presence
+                && !presence.isError()
+                && present.remove(presence.from()) != null) {
             confirm(presence, settings, "");
             if (present.isEmpty() && !settings.isPersistent()) {
                 cache.remove(room);
             }
+        }
+    }
+
+    /** Like Prosody, it makes the invited user a member, and tells only the owners who are present. */
+    private void invite(Message invitation, Settings settings) {
+        Jid room = invitation.to();
+        Jid user = Jid.of(invitation.child("x", MUC + "#user").firstChild().attribute("to"));
+        if (settings.affiliationOf(user).equals("none")) {
+            settings.affiliations.put(user.bare(), "member");
+            save(room, settings);
+            occupants.get(room).keySet().stream()
+                    .filter(each -> settings.affiliationOf(each).equals("owner"))
+                    .forEach(each -> tell(room, each, "<item affiliation='member' jid='" + user.bare() + "'/>"));
+        }
+        tell(room, user, "<invite/>");
+    }
+
+    private void tell(Jid room, Jid user, String content) {
+        Element element = Element.parse("<x xmlns='" + MUC + "#user'>" + content + "</x>");
+        output.accept(new Message(Message.Type.NORMAL, user, room, null, null, Payload.of(element)));
+    }
+
+    private void save(Jid room, Settings settings) {
+        if (settings.isPersistent()) {
+            storage.put(room, settings.copy());
         }
     }
 
@@ -87,7 +135,7 @@ public final class RoomServiceModel {
             case CREATED -> {
                 Settings settings = new Settings(Map.of(), Map.of(join.from().bare(), "owner")).copy();
                 cache.put(join.to().bare(), settings);
-                occupants.get(join.to().bare()).add(join.from());
+                occupants.get(join.to().bare()).put(join.from(), join.to());
                 confirm(join, settings, "<status code='201'/>");
             }
             case REFUSED -> refuse(join, StanzaError.Condition.SERVICE_UNAVAILABLE);
@@ -101,10 +149,13 @@ public final class RoomServiceModel {
         String secret = settings.fields.getOrDefault(SECRET, "");
         if (settings.affiliationOf(join.from()).equals("outcast")) {
             refuse(join, StanzaError.Condition.FORBIDDEN);
+        } else if (settings.fields.containsKey(MEMBERS_ONLY)
+                && settings.affiliationOf(join.from()).equals("none")) {
+            refuse(join, StanzaError.Condition.REGISTRATION_REQUIRED);
         } else if (!secret.isEmpty() && (password == null || !secret.equals(password.text()))) {
             refuse(join, StanzaError.Condition.NOT_AUTHORIZED);
         } else {
-            occupants.get(join.to().bare()).add(join.from());
+            occupants.get(join.to().bare()).put(join.from(), join.to());
             confirm(join, settings, "");
         }
     }
@@ -119,14 +170,38 @@ public final class RoomServiceModel {
                 change.children()
                         .forEach(field -> settings.fields.put(
                                 field.attribute("var"), field.firstChild().text()));
-            } else if (change.attribute("affiliation") != null) {
-                settings.affiliations.put(Jid.of(change.attribute("jid")), change.attribute("affiliation"));
+            } else if (change.attribute("affiliation") != null && !affiliate(request.to(), change, settings)) {
+                refuse(request, StanzaError.Condition.BAD_REQUEST);
+                return;
             }
         }
-        if (settings.isPersistent()) {
-            storage.put(request.to(), settings.copy());
-        }
+        save(request.to(), settings);
         output.accept(request.result());
+    }
+
+    /** Returns false for an unknown nickname. A banned occupant is removed before the request gets its result. */
+    private boolean affiliate(Jid room, Element item, Settings settings) {
+        Map<Jid, Jid> present = occupants.get(room);
+        Jid account = item.attribute("jid") != null
+                ? Jid.of(item.attribute("jid"))
+                : present.keySet().stream()
+                        .filter(each -> present.get(each).resource().equals(item.attribute("nick")))
+                        .map(Jid::bare)
+                        .findFirst()
+                        .orElse(null);
+        if (account == null) {
+            return false;
+        }
+        settings.affiliations.put(account, item.attribute("affiliation"));
+        for (Jid user : List.copyOf(present.keySet())) {
+            if (settings.affiliationOf(user).equals("outcast")) {
+                confirm(
+                        Presence.of(Presence.Type.UNAVAILABLE, user, present.remove(user)),
+                        settings,
+                        "<status code='301'/>");
+            }
+        }
+        return true;
     }
 
     private void confirm(Presence presence, Settings settings, String status) {
