@@ -9,6 +9,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.ssh.SshCapability;
 import org.trestle.auth.accounts.ExpiringAccounts;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
@@ -181,7 +182,8 @@ public final class Capabilities {
             capability(
                     BackupScheduleCapability.DECLARATION,
                     (node, core) -> new BackupScheduleCapability.Parts(
-                            BackupScheduleCapability.scheduler(node, core.backups), core.services.queryExecutor)),
+                            BackupScheduleCapability.scheduler(node, core.backups),
+                            BoundedExecutors.create("backup-destination", 2, 16))),
             capability(
                     StoreCapability.DECLARATION,
                     (node, core) -> new StoreCapability.Parts(

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.trestle.node.BackupTerminal.assertContains;
 
@@ -29,6 +30,7 @@ import org.trestle.operations.backup.schedule.BackupScheduleCommands;
 import org.trestle.operations.backup.schedule.BackupScheduler;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.query.ClusterQuery;
 
 /** Scheduled backups of two members that share a directory, with a clock that the test advances. */
 @Tag("slow")
@@ -165,7 +167,8 @@ final class BackupScheduleTest {
     void aFailedBackupIsRetriedBeforeTheNextIsDue() throws IOException {
         Path moved = Files.move(directory, directory.resolveSibling("moved"));
         pass(Duration.ofHours(1));
-        assertContains("node1 could not back up to " + directory, run(0, "backup schedule"));
+        assertContains(
+                "node1 could not back up to " + directory + ": there is no such directory", run(0, "backup schedule"));
         assertContains(" cannot write to " + directory, run(1, "backup schedule set " + directory));
 
         Files.move(moved, directory);
@@ -176,6 +179,85 @@ final class BackupScheduleTest {
         pass(Duration.ofHours(5));
         assertEquals(List.of("0000", "0115"), files());
         assertEquals(List.of(), alarms());
+    }
+
+    /** Makes the first member answer as if it had a directory of its own, which has every file or none. */
+    private void giveFirstNodeItsOwnDisk(String answer) {
+        new ClusterQuery(nodes.get(0)).register("backup-file", () -> List.of(List.of(answer)));
+    }
+
+    private void deleteBackups() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    private List<String> missingAlarms() {
+        return subsystems.get(1).now().stream().map(Alarm::description).toList();
+    }
+
+    @Test
+    void aDirectoryThatIsNotSharedGetsAWarning() throws Exception {
+        assertFalse(run(0, "backup schedule set " + directory).contains("WARNING"));
+        assertFalse(run(0, "backup schedule").contains("Warning"));
+        assertEquals(List.of(), subsystems.get(1).findings());
+
+        giveFirstNodeItsOwnDisk("absent");
+
+        String warning = directory + " is not shared";
+        assertContains("WARNING: " + warning, run(0, "backup schedule set " + directory));
+        assertContains(warning, run(0, "backup schedule --json"));
+        assertContains(warning, subsystems.get(1).findings().get(0).description());
+        assertEquals(List.of(), missingAlarms());
+        assertEquals(List.of("0000"), files(), "no probe remains");
+    }
+
+    @Test
+    void theAlarmLastsFromTheLossOfTheLatestBackupUntilTheNextOne() throws IOException {
+        pass(Duration.ofMinutes(1));
+        assertEquals(List.of(), missingAlarms());
+
+        deleteBackups();
+        pass(Duration.ofMinutes(1));
+
+        assertContains("is missing from " + directory, missingAlarms().get(0));
+        String status = run(0, "backup schedule");
+        assertContains("is missing from " + directory, status);
+        assertFalse(status.contains("Latest complete"), status);
+        run(0, "backup schedule run");
+        assertEquals(List.of(), missingAlarms());
+    }
+
+    @Test
+    void aBackupIsLostWithTheOnlyMachineThatHasIt() throws IOException {
+        deleteBackups();
+        giveFirstNodeItsOwnDisk("present");
+        pass(Duration.ofMinutes(1));
+        assertEquals(List.of(), missingAlarms());
+
+        nodes.get(0).up = false;
+        pass(Duration.ofMinutes(1));
+
+        assertContains(nodes.get(0).self() + " did not respond", missingAlarms().get(0));
+    }
+
+    @Test
+    void aNewDestinationIsNotSearchedForTheBackupsOfThePreviousOne() throws IOException {
+        run(0, "backup schedule set " + Files.createDirectory(directory.resolveSibling("other")));
+
+        assertFalse(run(0, "backup schedule").contains("missing"));
+    }
+
+    @Test
+    void oneErrorNamesTheCauseAndEveryNode() throws IOException {
+        Path file = Files.createFile(directory.resolveSibling("file"));
+
+        assertContains(
+                nodes.get(0).self() + ", " + nodes.get(1).self() + " cannot write to " + file
+                        + ": it is not a directory",
+                run(1, "backup schedule set " + file));
     }
 
     @Test

@@ -145,6 +145,7 @@ final class DialoguesTest {
                 actual.append(terminal.shown
                         .toString()
                         .replace(own.toString(), "/DATA")
+                        .replace("-o " + System.getProperty("user.name") + " ", "-o trestle ")
                         .replaceAll("ldap://127.0.0.1:\\d+", "ldap://127.0.0.1:389")
                         .replaceAll("http://127.0.0.1:\\d+(?=[\\s\"])", "http://127.0.0.1:PORT")
                         .replaceAll("\\?trial=[\\w.-]+", "?trial=…")

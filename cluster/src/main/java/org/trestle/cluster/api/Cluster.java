@@ -52,6 +52,9 @@ public interface Cluster {
     /** Every member isolates itself in the trial of a restore. */
     int LEVEL_TRIAL_RESTORE = LEVEL_CONFIRMED_RECORDS;
 
+    /** Every member answers whether it has a scheduled backup. */
+    int LEVEL_BACKUP_LOOKUP = LEVEL_CONFIRMED_RECORDS;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_CONFIRMED_RECORDS;
 

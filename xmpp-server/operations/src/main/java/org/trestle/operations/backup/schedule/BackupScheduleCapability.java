@@ -1,6 +1,5 @@
 package org.trestle.operations.backup.schedule;
 
-
 import java.util.concurrent.Executor;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
@@ -31,11 +30,14 @@ public final class BackupScheduleCapability {
             .alarm(
                     BackupAgeAlarm.BACKUP_TOO_OLD,
                     "Backups are scheduled, but the latest complete one is older than the allowed age.")
+            .alarm(
+                    LatestBackupMonitor.BACKUP_MISSING,
+                    "No reachable node finds the latest complete scheduled backup in its directory or bucket.")
             .build();
 
     private BackupScheduleCapability() {}
 
-    /** @param queries runs the blocking requests of other nodes */
+    /** @param queries inspects the destination; it has its own threads, because a network file system can block them */
     public record Parts(BackupScheduler scheduler, Executor queries) {}
 
     public static BackupScheduler scheduler(NodeContext node, BackupCreator creator) {
@@ -54,6 +56,7 @@ public final class BackupScheduleCapability {
         Cluster cluster = node.cluster();
         NodeHooks hooks = node.hooks();
         hooks.addAlarms(new BackupAgeAlarm(cluster.tables(), node.timers()::now));
+        hooks.addAlarms(hooks.executor(BackupScheduleCommands.class));
         hooks.addSecrets(new BackupScheduleStore(cluster.tables())::secrets);
     }
 }

@@ -2,46 +2,50 @@ package org.trestle.operations.backup.schedule;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.settings.BucketOptions;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.operations.backup.BackupCommandResult;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupScheduleStore.State;
+import org.trestle.operations.backup.schedule.LatestBackupMonitor.Finding;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
+import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DurationText;
+import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3Location;
 
-/** The {@code backup schedule} commands. This class also starts and stops the scheduler with the node. */
-public final class BackupScheduleCommands implements Subsystem {
-    private static final String CHECK_DIRECTORY = "backup-directory";
+/** The {@code backup schedule} commands. This class also starts and stops the scheduler with the node, and reports a missing backup. */
+public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Source {
     static final Duration DEFAULT_INTERVAL = Duration.ofHours(24);
     static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
     static final Duration MAX_TIME = Duration.ofDays(366);
@@ -49,7 +53,25 @@ public final class BackupScheduleCommands implements Subsystem {
     static final int MAX_KEEP = 10_000;
 
     private record Status(
-            @Nullable BackupSchedule schedule, @Nullable State state) {
+            @Nullable BackupSchedule schedule,
+            @Nullable State state,
+            @Nullable Finding finding) {
+        private @Nullable String loss() {
+            return finding == null ? null : finding.loss();
+        }
+
+        /** A backup that is gone is shown only as a problem. */
+        private @Nullable String ofLatest(Function<State, String> field) {
+            return loss() == null && text(State::goodName) != null ? text(field) : null;
+        }
+
+        private @Nullable String problem() {
+            String all = Stream.of(loss(), text(State::problem))
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("; "));
+            return all.isEmpty() ? null : all;
+        }
+
         private <T> @Nullable T setting(Function<BackupSchedule, T> field) {
             return schedule == null ? null : field.apply(schedule);
         }
@@ -97,27 +119,46 @@ public final class BackupScheduleCommands implements Subsystem {
                     "maxAgeSeconds",
                     OutputSchema.NUMBER,
                     status -> status.setting(each -> each.maxAge().toSeconds()))
-            .optional("Latest complete", "latest", OutputSchema.TEXT, status -> status.text(State::goodName))
+            .optional("Latest complete", "latest", OutputSchema.TEXT, status -> status.ofLatest(State::goodName))
+            .optional("Made", "made", OutputSchema.TEXT, status -> status.ofLatest(state -> time(state.goodTime())))
+            .optional("By node", "node", OutputSchema.TEXT, status -> status.ofLatest(State::goodNode))
+            .optional("Problem", "problem", OutputSchema.TEXT, Status::problem)
             .optional(
-                    "Made",
-                    "made",
+                    "Warning",
+                    "warning",
                     OutputSchema.TEXT,
-                    status -> status.text(state -> state.goodName().isEmpty() ? "" : time(state.goodTime())))
-            .optional("By node", "node", OutputSchema.TEXT, status -> status.text(State::goodNode))
-            .optional("Problem", "problem", OutputSchema.TEXT, status -> status.text(State::problem))
+                    status -> status.finding() == null ? null : status.finding().warning())
             .optional("Next", "next", OutputSchema.TEXT, status -> status.text(state -> time(state.due())));
+
+    private record Scheduled(Confirmation done, List<String> warnings) {
+        private String text() {
+            return Confirmation.FIELDS.text(done)
+                    + warnings.stream()
+                            .map(warning -> "WARNING: " + TerminalEscaper.of(warning) + "\n")
+                            .collect(Collectors.joining());
+        }
+    }
+
+    private static final OutputFields<Scheduled> SCHEDULED = OutputFields.<Scheduled>of()
+            .with("success", OutputSchema.FLAG, scheduled -> true)
+            .with(
+                    "messages",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    scheduled -> Stream.concat(scheduled.done().lines().stream(), scheduled.warnings().stream())
+                            .toList())
+            .withText(Scheduled::text);
 
     private final BackupScheduler scheduler;
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final DestinationInspector inspector;
+    private final LatestBackupMonitor monitor;
 
-    /** @param executor checks this node's directory for other nodes */
+    /** @param executor inspects the destination, which can block for long */
     public BackupScheduleCommands(BackupScheduler scheduler, Executor executor) {
         this.scheduler = scheduler;
         this.cluster = scheduler.node.cluster();
-        this.query = new ClusterQuery(cluster);
-        query.register(
-                CHECK_DIRECTORY, directory -> CompletableFuture.supplyAsync(() -> whyUnwritable(directory), executor));
+        this.inspector = new DestinationInspector(scheduler, executor);
+        this.monitor = new LatestBackupMonitor(scheduler, inspector);
     }
 
     @Override
@@ -132,8 +173,7 @@ public final class BackupScheduleCommands implements Subsystem {
                         "",
                         "shows the schedule of backups, and the latest complete one",
                         STATUS,
-                        (commands, request) ->
-                                new Status(commands.scheduler.store.schedule(), commands.scheduler.store.state())),
+                        (commands, request) -> commands.status()),
                 CommandDefinition.needing(
                         "--password-file",
                         CommandDefinition.change(
@@ -141,6 +181,7 @@ public final class BackupScheduleCommands implements Subsystem {
                                 "<destination> [<access-key>] [--every TIME] [--at CLOCK] [--keep COUNT] [--max-age TIME] [--include-bucket]"
                                         + " [--password-file FILE] " + BucketOptions.USAGE + " [--force]",
                                 "takes backups regularly, to a directory of the nodes or to the URL of an S3 bucket",
+                                SCHEDULED,
                                 BackupScheduleCommands::set)),
                 CommandDefinition.change(
                         "backup schedule run",
@@ -159,7 +200,20 @@ public final class BackupScheduleCommands implements Subsystem {
         return instant.truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    private Confirmation set(ConsoleRequest request) throws ConsoleException, IOException {
+    private Status status() throws ConsoleException {
+        Finding finding = latestBackup();
+        State state = scheduler.store.state();
+        // A new backup may have displaced the one that was looked for.
+        boolean isCurrent = finding != null && state != null && finding.name().equals(state.goodName());
+        return new Status(scheduler.store.schedule(), state, isCurrent ? finding : null);
+    }
+
+    private @Nullable Finding latestBackup() throws ConsoleException {
+        return Await.done(monitor.check().thenApply(Optional::ofNullable), Await.CHANGE_TIMEOUT)
+                .orElse(null);
+    }
+
+    private Scheduled set(ConsoleRequest request) throws ConsoleException, IOException {
         Instant now = scheduler.node.timers().now();
         Duration interval = duration(request, "--every", DEFAULT_INTERVAL, MIN_INTERVAL);
         Duration maxAge = duration(request, "--max-age", interval.multipliedBy(2), interval);
@@ -168,11 +222,8 @@ public final class BackupScheduleCommands implements Subsystem {
         String keep = request.option("--keep");
         int kept = keep == null ? DEFAULT_KEEP : PageOptions.number("--keep", keep, 1, MAX_KEEP);
         String destination = request.argument(0).strip();
-        List<String> lines = new ArrayList<>();
         S3Location bucket = destination.contains("://") ? BucketOptions.location(request) : null;
-        if (bucket == null) {
-            lines.addAll(checkDirectory(request, destination));
-        }
+        List<String> warnings = bucket == null ? checkDirectory(request, destination) : List.of();
         BackupSchedule schedule = new BackupSchedule(
                 destination,
                 bucket,
@@ -184,12 +235,11 @@ public final class BackupScheduleCommands implements Subsystem {
                 request.has(BackupCommands.INCLUDE_BUCKET));
         checkDestination(request, schedule);
         Await.appliedEverywhere(cluster, scheduler.store.save(schedule, now));
-        lines.add(
-                0,
-                "the leader writes a backup to " + destination + " now and every " + DurationText.format(interval)
-                        + ", and keeps " + kept + "; \"backup schedule\" shows the result");
+        List<String> lines = new ArrayList<>();
+        lines.add("the leader writes a backup to " + destination + " now and every " + DurationText.format(interval)
+                + ", and keeps " + kept + "; \"backup schedule\" shows the result");
         lines.add("the backups cannot be opened without the passphrase, so store that outside the cluster");
-        return new Confirmation(lines);
+        return new Scheduled(new Confirmation(lines), warnings);
     }
 
     private static Duration duration(ConsoleRequest request, String option, Duration fallback, Duration min)
@@ -202,37 +252,13 @@ public final class BackupScheduleCommands implements Subsystem {
         return time;
     }
 
-    /** Requires that every node can write to the directory, because any of them may be the leader. Returns warnings. */
+    /** Returns warnings. */
     private List<String> checkDirectory(ConsoleRequest request, String directory) throws ConsoleException {
         if (!directory.startsWith("/") || request.argumentOrNull(1) != null) {
             throw new ConsoleException(
                     "the destination must be an absolute path such as /var/backups/trestle, or the URL of a bucket followed by its access key");
         }
-        ClusterQuery.Replies replies = Await.done(query.query(CHECK_DIRECTORY, directory), Await.CHANGE_TIMEOUT);
-        for (Map.Entry<String, List<List<String>>> reply : replies.rows().entrySet()) {
-            if (!reply.getValue().isEmpty()) {
-                throw new ConsoleException(
-                        reply.getKey() + " cannot write to " + directory + ": "
-                                + reply.getValue().get(0).get(0)
-                                + "; every node needs the directory, and a systemd service needs it in ReadWritePaths, with a - before the path. Nothing was changed");
-            }
-        }
-        return replies.unresponsive().stream()
-                .map(node -> node + " did not respond, so check that it can write to the directory")
-                .toList();
-    }
-
-    /** Returns one row with the reason why this node cannot write to a directory, or no rows if it can. */
-    private static List<List<String>> whyUnwritable(String directory) {
-        try {
-            if (!Files.isDirectory(Path.of(directory))) {
-                return List.of(List.of("there is no such directory"));
-            }
-            Files.delete(Files.createTempFile(Path.of(directory), BackupSeries.PREFIX, ".probe"));
-            return List.of();
-        } catch (IOException | InvalidPathException unwritable) {
-            return List.of(List.of(FailureCauses.describe(unwritable)));
-        }
+        return inspector.checkDirectory(directory);
     }
 
     /** Tests a bucket, and guards the backups that exceed a lower number to keep, or the number at another destination. */
@@ -281,6 +307,27 @@ public final class BackupScheduleCommands implements Subsystem {
     @Override
     public void start() {
         scheduler.start();
+        monitor.start();
+    }
+
+    @Override
+    public List<Alarm> now() {
+        return monitor.now();
+    }
+
+    @Override
+    public List<DiagnosticFinding> findings() throws ConsoleException {
+        BackupSchedule schedule = scheduler.store.schedule();
+        Finding finding = schedule == null || schedule.bucket() != null ? null : latestBackup();
+        return Stream.ofNullable(finding == null ? null : finding.unshared())
+                .map(unshared -> new DiagnosticFinding(
+                        DiagnosticFinding.Layer.SERVICE, Set.of(), unshared, DestinationInspector.SHARE_REMEDY))
+                .toList();
+    }
+
+    @Override
+    public Set<HealthCheckCategory> diagnosedFunctions() {
+        return Set.of();
     }
 
     @Override

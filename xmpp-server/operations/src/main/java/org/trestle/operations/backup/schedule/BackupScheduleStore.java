@@ -101,6 +101,11 @@ public final class BackupScheduleStore {
         State previous = state();
         State state =
                 previous == null ? new State("", "", now, now, "", "", "", Change.ABSENT) : previous.dueAt(now, "");
+        BackupSchedule before = schedule();
+        if (before != null && !before.destination().equals(schedule.destination())) {
+            // The latest backup is not at the new destination, but its age still counts.
+            state = state.withGood(state.goodTime(), "", "");
+        }
         return tables.commit(Change.of()
                 .put(TABLE, SCHEDULE_KEY, FORMAT.write(schedule::write))
                 .put(TABLE, STATE_KEY, state.encode())

@@ -192,10 +192,17 @@ public final class BackupScheduler implements AutoCloseable {
                             + (deleted == 1 ? " older backup" : " older backups"));
         } catch (IOException | ConsoleException failure) {
             String problem = node.nodeName() + " could not back up to " + schedule.destination() + ": "
-                    + FailureCauses.describe(failure);
+                    + describe(schedule, failure);
             record(schedule, now -> now.dueAt(retryTime(schedule, node.timers().now()), shortened(problem)));
             throw new ConsoleException(ErrorCategory.BUSY, problem, failure);
         }
+    }
+
+    private static String describe(BackupSchedule schedule, Exception failure) {
+        DirectoryProblem problem = schedule.bucket() == null && failure instanceof IOException
+                ? DirectoryProblem.of(schedule.destination())
+                : null;
+        return problem == null ? FailureCauses.describe(failure) : problem.describe();
     }
 
     private static String shortened(String problem) {
