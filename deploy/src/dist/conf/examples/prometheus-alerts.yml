@@ -25,10 +25,26 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ $labels.instance }} has no quorum and refuses connections.'
-          description: 'Run "xmpp cluster status" on that node to see which members it cannot reach.'
+          summary: '{{ $labels.instance }} has no lease from a quorum, and refuses connections.'
+          description: 'Run "xmpp cluster status" on that node. It may not reach the other members, wait for its cluster, have been removed, or have a stalled disk.'
+      - alert: TrestleNodeNotReady
+        expr: 'xmpp_ready{job="trestle"} == 0 and on (instance) cluster_has_quorum{job="trestle"} == 1'
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has a quorum, but has accepted no clients for an hour.'
+          description: 'Run "xmpp status" on that node. It may be drained or disabled.'
+      - alert: TrestleSeparateClusters
+        expr: 'count(cluster_is_leader{job="trestle"} == 1) > 1'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Several nodes are leaders, so the nodes do not form one cluster.'
+          description: 'Run "xmpp cluster status" on each node. One may have left its cluster, or started without its data.'
       - alert: TrestleMemberDown
-        expr: 'max by (member) (cluster_member_up{job="trestle"}) == 0'
+        expr: 'max by (member, id) (cluster_member_up{job="trestle"}) == 0'
         for: 2m
         labels:
           severity: warning
@@ -36,7 +52,7 @@ groups:
           summary: 'No node has heard from the member {{ $labels.member }}.'
           description: 'Start that node. If it is permanently lost, replace it.'
       - alert: TrestleMemberNotServing
-        expr: 'max(alarms_active{job="trestle",type="xmppClusterPeerMissing"}) > 0 unless on () max by (member) (max_over_time(cluster_member_up{job="trestle"}[2m])) == 0'
+        expr: 'max(alarms_active{job="trestle",type="xmppClusterPeerMissing"} unless on (instance) cluster_has_quorum{job="trestle"} == 0) > 0 unless on () max by (member, id) (max_over_time(cluster_member_up{job="trestle"}[2m])) == 0'
         for: 5m
         labels:
           severity: warning
@@ -52,7 +68,7 @@ groups:
           summary: 'The cluster loses its quorum if one more node fails.'
           description: 'Run "xmpp cluster status", and bring the missing nodes back before any maintenance.'
       - alert: TrestleFrequentElections
-        expr: 'max(delta(cluster_term{job="trestle"}[15m])) > 5'
+        expr: 'delta(max(cluster_term{job="trestle"} > 0)[15m:1m]) > 5'
         for: 5m
         labels:
           severity: warning

@@ -147,3 +147,70 @@ tests:
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="TrestleRestarting"}', value: 1 }
+
+  - name: a new node joins a cluster that has had many elections
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '1x70' }
+      - { series: 'cluster_term{job="trestle",instance="n1"}', values: '40x30' }
+      - { series: 'cluster_term{job="trestle",instance="n2"}', values: '0x5 1 40x24' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 15m
+        exp_samples: []
+
+  - name: a drain is forgotten
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '1x70' }
+      - { series: 'xmpp_ready{job="trestle",instance="n2"}', values: '0x70' }
+      - { series: 'cluster_has_quorum{job="trestle",instance="n2"}', values: '1x70' }
+      - { series: 'alarms_active{job="trestle",instance="n1",type="xmppClusterPeerDraining"}', values: '1x70' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="TrestleNodeNotReady"}', value: 1 }
+
+  - name: the only node is disabled
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '0x30' }
+      - { series: 'cluster_has_quorum{job="trestle",instance="n1"}', values: '1x30' }
+      - { series: 'alarms_active{job="trestle",instance="n1",type="xmppDisabled"}', values: '1x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TrestleDown"}', value: 1 }
+          - { labels: '{alertname="TrestleAlarm"}', value: 1 }
+
+  - name: a member has started without its data, as a server of its own
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '1x70' }
+      - { series: 'cluster_is_leader{job="trestle",instance="n1"}', values: '1x30' }
+      - { series: 'cluster_is_leader{job="trestle",instance="n3"}', values: '1x30' }
+      - { series: 'cluster_member_up{job="trestle",instance="n1",member="node3",id="old"}', values: '0x30' }
+      - { series: 'cluster_member_up{job="trestle",instance="n3",member="node3",id="new"}', values: '1x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TrestleSeparateClusters"}', value: 1 }
+          - { labels: '{alertname="TrestleMemberDown"}', value: 1 }
+
+  - name: a removed node keeps running, and misses its former peers
+    interval: 1m
+    input_series:
+      - { series: 'xmpp_ready{job="trestle",instance="n1"}', values: '1x70' }
+      - { series: 'cluster_member_up{job="trestle",instance="n1",member="node1",id="1"}', values: '1x30' }
+      - { series: 'cluster_member_up{job="trestle",instance="n3",member="node1",id="1"}', values: '0x30' }
+      - { series: 'xmpp_ready{job="trestle",instance="n3"}', values: '0x30' }
+      - { series: 'cluster_has_quorum{job="trestle",instance="n3"}', values: '0x30' }
+      - { series: 'alarms_active{job="trestle",instance="n3",type="xmppClusterPeerMissing"}', values: '2x30' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TrestleNoQuorum"}', value: 1 }

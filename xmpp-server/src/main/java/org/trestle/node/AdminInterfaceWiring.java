@@ -37,7 +37,6 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds the interfaces through which other hosts reach a node's commands and routes: HTTPS, the edge tunnels, the shared port and SSH. */
 final class AdminInterfaceWiring {
@@ -105,7 +104,6 @@ final class AdminInterfaceWiring {
                         services.journal,
                         runtime.timers::now),
                 node.hooks().parts().findOr(SingleSignOn.class, SingleSignOn.NONE));
-        DrainingNodes draining = new DrainingNodes(cluster.tables());
         return new WebService.Dependencies(
                 config,
                 options.web(),
@@ -116,10 +114,7 @@ final class AdminInterfaceWiring {
                 runtime.metrics,
                 monitoring.scraper,
                 cluster,
-                cluster::serving,
-                () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
-                () -> cluster.status().clustered(),
-                cluster::isForming,
+                services.readiness,
                 services.service,
                 options.xmpp().limits(),
                 administrators,
@@ -157,9 +152,7 @@ final class AdminInterfaceWiring {
                         Stream.<SharedPortProtocol>ofNullable(
                                         node.hooks().parts().find(FederationSharedPortProtocol.class))
                                 .toList()),
-                () -> services.service.web() != null
-                        && web.serving().getAsBoolean()
-                        && web.accepting().getAsBoolean(),
+                services.readiness::acceptsConnections,
                 detectionLimits(),
                 services.xmppSettings.buffers());
         return new EdgeTunnelSubsystem(edges.links(), edges.certificates(), ports, http::close);

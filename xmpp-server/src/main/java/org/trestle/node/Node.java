@@ -8,6 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.certificates.CertificateReloader;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.node.ClusterNode;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.operations.cluster.StartupWait;
@@ -34,6 +35,7 @@ final class Node implements AutoCloseable {
     private CommandDispatcher commands = new CommandDispatcher(List.of());
     private List<HttpRoute> routes = List.of();
     private @Nullable Accounts accounts;
+    private @Nullable ClusterNode cluster;
     private volatile Runnable renewal = () -> {};
 
     private Node(NodeOptions options) {
@@ -74,6 +76,11 @@ final class Node implements AutoCloseable {
         return routes;
     }
 
+    /** Returns this node's membership of its cluster. */
+    ClusterNode cluster() {
+        return Objects.requireNonNull(cluster);
+    }
+
     /** Returns the XMPP accounts of this node. */
     Accounts accounts() {
         return Objects.requireNonNull(accounts);
@@ -94,6 +101,7 @@ final class Node implements AutoCloseable {
         commands = new CommandDispatcher(core.context.hooks().commands());
         routes = core.remote.routes();
         accounts = access.accounts;
+        cluster = runtime.cluster;
         subsystems.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,

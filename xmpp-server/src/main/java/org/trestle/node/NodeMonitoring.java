@@ -1,7 +1,6 @@
 package org.trestle.node;
 
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
@@ -47,7 +46,6 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.logs.LogBuffer;
 import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.store.replica.WriteQuotas;
-import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
 final class NodeMonitoring {
@@ -119,7 +117,10 @@ final class NodeMonitoring {
                         new ClusterCertificateAlarms(cluster, cluster.certificates(), timers::now),
                         new HostAlarms(config.node().name(), new HostResourceSampler(config.data())),
                         new ServiceNotRunningAlarms(
-                                config.node().name(), services.xmpp::enabled, services.turn::startFailure),
+                                config.node().name(),
+                                services.xmpp::enabled,
+                                services.service::startFailure,
+                                services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
                         new UnfinishedRestoreAlarms(cluster, timers::now),
@@ -156,7 +157,7 @@ final class NodeMonitoring {
                 access.callBridges,
                 services.journal,
                 resolvedRefusals,
-                () -> services.xmpp.status().running() && !services.service.refusesClients());
+                services.service::acceptsClients);
         started.add("diagnosis", diagnosis);
         reachability = new ReachabilityCheckWiring(options, runtime, services, diagnosis.threads());
         scraper = scraper(config, runtime, services, alarms);
@@ -166,16 +167,14 @@ final class NodeMonitoring {
     private static MetricsScraper scraper(
             NodeConfig config, NodeRuntime runtime, XmppAndTurnWiring services, AlarmTracker alarms) {
         ClusterNode cluster = runtime.cluster;
-        DrainingNodes draining = new DrainingNodes(cluster.tables());
-        BooleanSupplier ready =
-                () -> cluster.serving() && !draining.contains(cluster.self()) && !services.service.refusesClients();
         List<String> alarmTypes = Capability.alarmsOf(Capabilities.declarations()).stream()
                 .map(Capability.AlarmType::type)
                 .toList();
         return new MetricsScraper(
                 runtime.metrics,
+                cluster::isLoaded,
                 List.of(
-                        new ClusterMetrics(cluster, ready, runtime.metrics),
+                        new ClusterMetrics(cluster, services.readiness::isReady, runtime.metrics),
                         new AlarmMetrics(alarms, alarmTypes, runtime.metrics),
                         new CertificateMetrics(
                                 services.keys::own,

@@ -37,6 +37,7 @@ import org.trestle.operations.certificates.acme.AcmeStore;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.operations.sessions.SessionQuery;
 import org.trestle.operations.sessions.UnresponsiveNodeSessionLister;
+import org.trestle.operations.xmpp.ClientReadiness;
 import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.operations.xmpp.TlsTicketKeyExchange;
 import org.trestle.operations.xmpp.XmppServerReconfigurer;
@@ -69,6 +70,7 @@ final class XmppAndTurnWiring {
     final ConcurrentHandshakeLimiter gate;
 
     final XmppService service;
+    final ClientReadiness readiness;
     final XmppServerReconfigurer xmpp;
     final SessionQuery sessions;
     final DomainCertificateRenewer domainFiles;
@@ -186,6 +188,7 @@ final class XmppAndTurnWiring {
                         runtime.metrics));
         xmpp = new XmppServerReconfigurer(
                 new XmppServerReconfigurer.Dependencies(options.xmpp(), cluster, settings, keys, service, changes));
+        readiness = new ClientReadiness(cluster, xmpp, settings);
         runtime.network.onPoll(xmpp::followAddresses);
         // A self-signed certificate must name an address that arrives late, before a call bridge pins it.
         AtomicBoolean awaitsAddress =

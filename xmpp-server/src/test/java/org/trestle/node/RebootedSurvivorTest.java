@@ -8,9 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.BackupTerminal.assertContains;
 
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -96,7 +92,7 @@ final class RebootedSurvivorTest {
     private final Map<String, byte[]> files = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newFixedThreadPool(4);
     private Path place;
-    private DatagramSocket dns;
+    private LoopbackDnsServer dns;
     private NodeUnderTest survivor;
     private Map<String, Result> whileEmpty;
     private Map<String, Result> withQuorum;
@@ -106,10 +102,9 @@ final class RebootedSurvivorTest {
     @BeforeAll
     void loseTheQuorumAndRestart(@TempDir Path directory) throws Exception {
         place = directory;
-        dns = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-        CompletableFuture.runAsync(this::denyAllNames, task -> new Thread(task, "test-dns").start());
+        dns = new LoopbackDnsServer();
         survivor = new NodeUnderTest(place, "n1", files).start().awaitServing();
-        survivor.run("dns add forwardzone . 127.0.0.1:" + dns.getLocalPort());
+        dns.useOn(survivor);
         whileEmpty = readEverything();
         for (String line : List.of(
                 "xmpp domain example.com",
@@ -128,7 +123,7 @@ final class RebootedSurvivorTest {
         }
         invitation = survivor.run("xmpp invite add").replaceAll("(?s).*?preauth=(\\w+).*", "$1");
         try (NodeUnderTest lost = new NodeUnderTest(place, "n2", files).start().awaitServing()) {
-            lost.run("dns add forwardzone . 127.0.0.1:" + dns.getLocalPort());
+            dns.useOn(lost);
             lost.join(survivor);
             for (String text : List.of("one", "two", "three")) {
                 survivor.run("xmpp room send " + ROOM + " " + text);
@@ -139,21 +134,6 @@ final class RebootedSurvivorTest {
             survivor.close();
         }
         survivor.start();
-    }
-
-    /** Answers each query with NXDOMAIN, so that the diagnostic commands reach no other server. */
-    private void denyAllNames() {
-        try {
-            while (true) {
-                DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
-                dns.receive(packet);
-                packet.getData()[2] |= (byte) 0x80;
-                packet.getData()[3] = (byte) 0x83;
-                dns.send(packet);
-            }
-        } catch (IOException closed) {
-            assertTrue(dns.isClosed(), closed::toString);
-        }
     }
 
     @AfterAll

@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
@@ -11,6 +12,7 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.operations.xmpp.ClientReadiness;
 
 /**
  * Serves the unauthenticated health checks {@code /health/live}, {@code /health/ready} and {@code /health/member} for
@@ -22,25 +24,17 @@ final class HealthRoute implements HttpRoute {
     private static final String READY = "/health/ready";
 
     private static final String MEMBER = "/health/member";
-    static final String NOT_JOINED = "this node has not joined a cluster yet";
 
-    private final BooleanSupplier serving;
-    private final BooleanSupplier accepting;
+    private final Supplier<@Nullable String> refusal;
     private final BooleanSupplier clustered;
-    private final BooleanSupplier forming;
 
     /**
-     * @param serving whether this node has a quorum
-     * @param accepting whether this node accepts new clients
+     * @param refusal supplies why this node accepts no clients, or null if it does
      * @param clustered whether this node has formed or joined a cluster
-     * @param forming whether this node still has to form or join the cluster of its configured peers
      */
-    HealthRoute(
-            BooleanSupplier serving, BooleanSupplier accepting, BooleanSupplier clustered, BooleanSupplier forming) {
-        this.serving = serving;
-        this.accepting = accepting;
+    HealthRoute(Supplier<@Nullable String> refusal, BooleanSupplier clustered) {
+        this.refusal = refusal;
         this.clustered = clustered;
-        this.forming = forming;
     }
 
     @Override
@@ -63,15 +57,7 @@ final class HealthRoute implements HttpRoute {
     }
 
     private @Nullable String failureReason(String path) {
-        if (forming.getAsBoolean()) {
-            return NOT_JOINED;
-        }
-        if (!serving.getAsBoolean()) {
-            return "this node has no quorum and refuses connections";
-        }
-        if (path.equals(MEMBER) && !clustered.getAsBoolean()) {
-            return NOT_JOINED;
-        }
-        return accepting.getAsBoolean() ? null : "this node is draining and refuses new connections";
+        String reason = refusal.get();
+        return reason == null && path.equals(MEMBER) && !clustered.getAsBoolean() ? ClientReadiness.NOT_JOINED : reason;
     }
 }

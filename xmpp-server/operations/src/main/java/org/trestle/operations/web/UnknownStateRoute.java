@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.operations.xmpp.ClientReadiness;
 
 /**
  * Answers in place of the routes that follow it while they would deny valid passwords and links, or honor revoked ones. That is
@@ -34,7 +35,7 @@ public final class UnknownStateRoute implements HttpRoute {
         return HttpRouteResponse.refusal(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                         cluster.isForming()
-                                ? HealthRoute.NOT_JOINED
+                                ? ClientReadiness.NOT_JOINED
                                 : "this node has no quorum, and lacks the current data of its cluster; use another node")
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }

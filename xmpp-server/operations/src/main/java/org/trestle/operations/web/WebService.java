@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -52,6 +51,7 @@ import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.net.port.SharedPortProtocol;
 import org.trestle.operations.diagnostics.metrics.MetricsScraper;
+import org.trestle.operations.xmpp.ClientReadiness;
 import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.NodeConfig;
@@ -79,8 +79,6 @@ public final class WebService {
     /**
      * The dependencies of the server.
      *
-     * @param serving whether the node has a quorum
-     * @param accepting whether the node accepts new clients; false while it is draining
      * @param commands the console commands
      * @param apiV1 the dependencies of the {@code /api/v1} API
      * @param evidence accepts the reports of checks from outside
@@ -99,10 +97,7 @@ public final class WebService {
             MeterRegistry metrics,
             MetricsScraper scraper,
             Cluster cluster,
-            BooleanSupplier serving,
-            BooleanSupplier accepting,
-            BooleanSupplier clustered,
-            BooleanSupplier forming,
+            ClientReadiness readiness,
             XmppService xmpp,
             XmppConfig.Limits limits,
             AdminAuthenticator administrators,
@@ -148,7 +143,8 @@ public final class WebService {
         WebConfig web = dependencies.web();
         List<HttpRoute> all = new ArrayList<>();
         all.add(new HealthRoute(
-                dependencies.serving(), dependencies.accepting(), dependencies.clustered(), dependencies.forming()));
+                dependencies.readiness()::refusal,
+                () -> dependencies.cluster().status().clustered()));
         all.add(new MetricsRoute(
                 dependencies.cluster(),
                 dependencies.scraper(),

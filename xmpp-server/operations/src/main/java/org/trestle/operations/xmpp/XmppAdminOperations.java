@@ -61,6 +61,16 @@ public interface XmppAdminOperations extends XmppServiceToggle {
      */
     void evacuate(@Nullable RedirectTargets elsewhere) throws ConsoleException;
 
+    /** Returns whether XMPP redirects its clients or moves them to other nodes. Does not block. */
+    default boolean isDraining() {
+        return drainedTo() != null;
+    }
+
+    /** Returns whether XMPP runs and its ports accept new clients. Does not block. */
+    default boolean acceptsClients() {
+        return status().running() && !isDraining();
+    }
+
     /** Returns the streams that are still open on this node. */
     DrainProgress remaining();
 

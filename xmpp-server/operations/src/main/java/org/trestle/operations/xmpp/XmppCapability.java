@@ -1,6 +1,5 @@
 package org.trestle.operations.xmpp;
 
-
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
@@ -81,7 +80,9 @@ public final class XmppCapability {
                     "Times that a sender was not paused because it had already been paused for the maximum time.")
             .metric("xmpp.stream", "Events on XMPP streams, by `kind`, `port` and `event`.")
             .alarmCheckedByDoctor(
-                    ServiceNotRunningAlarms.XMPP_DISABLED, Layer.SERVICE, "The XMPP service is disabled on a node.")
+                    ServiceNotRunningAlarms.XMPP_DISABLED,
+                    Layer.SERVICE,
+                    "The XMPP service is disabled on a node, or has failed to start.")
             .alarm(
                     OverloadAlarms.OVERLOADED,
                     Layer.MACHINE,

@@ -101,6 +101,7 @@ public final class XmppCommands {
     private final ClusterWideSettingsStore settings;
     private final TlsIdentityArgumentLoader identities;
     private final XmppAdminOperations xmpp;
+    private final ClientReadiness readiness;
 
     public XmppCommands(
             Cluster cluster,
@@ -115,6 +116,11 @@ public final class XmppCommands {
         this.settings = settings;
         this.identities = identities;
         this.xmpp = xmpp;
+        this.readiness = new ClientReadiness(cluster, xmpp, settings);
+    }
+
+    ClientReadiness readiness() {
+        return readiness;
     }
 
     public static List<CommandDefinition<XmppCommands, ?>> definitions() {
@@ -216,7 +222,7 @@ public final class XmppCommands {
 
     private Status status(ConsoleRequest request) {
         ReplicatedStateMemoryUsage state = cluster.status().state();
-        boolean serves = xmpp.status().running() && cluster.serving() && settings.domain() != null;
+        boolean serves = readiness.isReady();
         String site = cluster.sites().siteOf(cluster.self());
         return new Status(
                 xmpp.status().statusText(),

@@ -198,6 +198,16 @@ public final class XmppServerReconfigurer implements XmppAdminOperations {
     }
 
     @Override
+    public boolean isDraining() {
+        return dependencies.service().isDraining();
+    }
+
+    @Override
+    public boolean acceptsClients() {
+        return dependencies.service().acceptsClients();
+    }
+
+    @Override
     public ServiceStatus status() {
         return dependencies
                 .service()

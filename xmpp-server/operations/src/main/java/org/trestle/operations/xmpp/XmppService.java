@@ -184,10 +184,19 @@ public final class XmppService {
         }
     }
 
-    /** Whether XMPP runs but refuses new clients. */
-    public boolean refusesClients() {
+    /** Returns whether XMPP runs and accepts new clients. Thread-safe. */
+    public boolean acceptsClients() {
         XmppServer running = server;
-        return running != null && !running.isReady();
+        return running != null && running.isReady();
+    }
+
+    boolean isDraining() {
+        return redirectHost != null || evacuationTargets != null;
+    }
+
+    /** Returns why XMPP is not running if its last start has failed, and otherwise null. Thread-safe. */
+    public @Nullable String startFailure() {
+        return running() ? null : failure;
     }
 
     DrainProgress remaining() {

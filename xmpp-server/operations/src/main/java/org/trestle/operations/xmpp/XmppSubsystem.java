@@ -50,6 +50,10 @@ public final class XmppSubsystem implements Subsystem {
                     new DiagnosticFinding(Layer.SERVICE, all, "XMPP is disabled on this node", "run \"xmpp enable\""));
         }
         List<DiagnosticFinding> found = new ArrayList<>();
+        String fault = commands.readiness().fault();
+        if (fault != null) {
+            found.add(new DiagnosticFinding(Layer.SERVICE, all, fault, "\"xmpp alarms\" shows the cause"));
+        }
         for (CheckResult check : checks()) {
             if (!check.success()) {
                 String[] parts = check.description().split(": (?=run )", 2);

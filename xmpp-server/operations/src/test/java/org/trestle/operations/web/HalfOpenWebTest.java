@@ -33,8 +33,7 @@ final class HalfOpenWebTest {
         HttpLimits limits = new HttpLimits(
                 MAX_COUNT, MAX_COUNT / 2, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5));
         List<Socket> open = new ArrayList<>();
-        try (TestHttpServer listener =
-                new TestHttpServer(limits, new HealthRoute(() -> true, () -> true, () -> true, () -> false))) {
+        try (TestHttpServer listener = new TestHttpServer(limits, new HealthRoute(() -> null, () -> true))) {
             int port = URI.create(listener.address()).getPort();
             for (int i = 0; i < MANY; i++) {
                 Socket socket = new Socket(

@@ -4,26 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.http.HttpResponse;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class HealthRouteTest {
-    private boolean serving = true;
-    private boolean taking = true;
-    private boolean clustered;
-
-    @Test
-    void aNodeThatWaitsForItsClusterIsLiveButNotReady() throws Exception {
-        try (TestHttpServer listener =
-                new TestHttpServer(new HealthRoute(() -> false, () -> true, () -> false, () -> true))) {
-            assertEquals(200, listener.get("/health/live").statusCode());
-            assertEquals(503, listener.get("/health/ready").statusCode());
-        }
-    }
+    private volatile @Nullable String refusal;
+    private volatile boolean clustered;
 
     @Test
     void reportsWhetherNodeAcceptsClients() throws Exception {
-        try (TestHttpServer listener =
-                new TestHttpServer(new HealthRoute(() -> serving, () -> taking, () -> clustered, () -> false))) {
+        try (TestHttpServer listener = new TestHttpServer(new HealthRoute(() -> refusal, () -> clustered))) {
             assertEquals(200, listener.get("/health/ready").statusCode());
             HttpResponse<String> alone = listener.get("/health/member");
             assertEquals(503, alone.statusCode());
@@ -31,11 +21,10 @@ final class HealthRouteTest {
 
             clustered = true;
             assertEquals(200, listener.get("/health/member").statusCode());
-            taking = false;
+            refusal = "this node has no quorum";
             assertEquals(503, listener.get("/health/ready").statusCode());
-            assertEquals(503, listener.get("/health/member").statusCode());
-            serving = false;
             HttpResponse<String> lost = listener.get("/health/member");
+            assertEquals(503, lost.statusCode());
             assertTrue(lost.body().contains("has no quorum"), lost.body());
             assertEquals(200, listener.get("/health/live").statusCode());
         }

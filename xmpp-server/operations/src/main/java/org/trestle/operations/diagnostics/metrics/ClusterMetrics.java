@@ -31,9 +31,10 @@ public final class ClusterMetrics implements MetricsScraper.Source {
         gauge("cluster.is.leader", now -> flag(now.role() == NodeRole.LEADER));
         gauge("cluster.term", ClusterStatus::term);
         gauge("cluster.commit.index", ClusterStatus::commitIndex);
-        gauge("cluster.voters", ClusterStatus::voters);
-        gauge("cluster.voters.up", ClusterStatus::votersUp);
-        gauge("cluster.failure.tolerance", ClusterStatus::failureTolerance);
+        // The log of a node that waits for its cluster has one voter, but that log is not the cluster's.
+        gauge("cluster.voters", now -> now.awaitsCluster() ? 0 : now.voters());
+        gauge("cluster.voters.up", now -> now.awaitsCluster() ? 0 : now.votersUp());
+        gauge("cluster.failure.tolerance", now -> now.awaitsCluster() ? -1 : now.failureTolerance());
         gauge("cluster.feature.level", now -> cluster.level());
         gauge("xmpp.ready", now -> flag(ready.getAsBoolean()));
     }

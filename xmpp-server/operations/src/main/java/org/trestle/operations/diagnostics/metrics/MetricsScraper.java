@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedExecutors;
 
@@ -14,7 +16,22 @@ import org.trestle.base.budget.BoundedExecutors;
  */
 public final class MetricsScraper implements AutoCloseable {
 
+    /** The beginnings of the names of the gauges that describe the replicated state, whose zeros would claim that it is empty. */
+    private static final List<String> STATE_METRICS = List.of(
+            "backup_age",
+            "calls_",
+            "cluster_state_",
+            "store_complete",
+            "store_missing",
+            "store_used_bytes",
+            "upload_files",
+            "upload_underreplicated",
+            "xmpp_guests ",
+            "xmpp_offline_bytes",
+            "xmpp_offline_messages");
+
     private final PrometheusMeterRegistry registry;
+    private final BooleanSupplier isLoaded;
     private final List<Source> sources;
     private final ExecutorService thread = BoundedExecutors.create("metrics", 1, 1);
     private final Object lock = new Object();
@@ -30,7 +47,9 @@ public final class MetricsScraper implements AutoCloseable {
         void update();
     }
 
-    public MetricsScraper(PrometheusMeterRegistry registry, List<Source> sources) {
+    /** @param isLoaded whether this node has loaded the replicated state */
+    public MetricsScraper(PrometheusMeterRegistry registry, BooleanSupplier isLoaded, List<Source> sources) {
+        this.isLoaded = isLoaded;
         this.registry = registry;
         this.sources = List.copyOf(sources);
     }
@@ -49,8 +68,14 @@ public final class MetricsScraper implements AutoCloseable {
         synchronized (lock) {
             queued = null;
         }
+        boolean wasLoaded = isLoaded.getAsBoolean();
         sources.forEach(Source::update);
-        return registry.scrape();
+        String text = registry.scrape();
+        return wasLoaded && isLoaded.getAsBoolean()
+                ? text
+                : text.lines()
+                        .filter(line -> STATE_METRICS.stream().noneMatch(line::startsWith))
+                        .collect(Collectors.joining("\n", "", "\n"));
     }
 
     @Override

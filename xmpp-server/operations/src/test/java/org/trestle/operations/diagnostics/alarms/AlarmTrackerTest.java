@@ -106,8 +106,12 @@ final class AlarmTrackerTest implements Timers {
     void stoppedServicesRaiseAlarms() {
         boolean[] xmpp = {true};
         String[] relay = {null};
-        ServiceNotRunningAlarms source = new ServiceNotRunningAlarms("xmpp1", () -> xmpp[0], () -> relay[0]);
+        String[] failure = {null};
+        ServiceNotRunningAlarms source =
+                new ServiceNotRunningAlarms("xmpp1", () -> xmpp[0], () -> failure[0], () -> relay[0]);
         assertEquals("[]", types(source));
+        failure[0] = "port 5222 is taken";
+        assertEquals("[xmppDisabled serviceUnavailable]", types(source));
         xmpp[0] = false;
         relay[0] = "TURN server not running: port 3478 is taken";
         assertEquals("[xmppDisabled serviceUnavailable, turnStopped serviceUnavailable]", types(source));
