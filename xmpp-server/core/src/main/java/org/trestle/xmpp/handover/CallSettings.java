@@ -314,7 +314,7 @@ final class CallSettings {
 
     /**
      * Returns the requests that restore the call after a successor has confirmed its first participant. Affiliations precede the
-     * configuration, which can remove non-members. The requests that take rights from a sender come last.
+     * configuration, which can remove non-members. The requests that take rights from a sender come last. With a gap, there are none.
      */
     List<Request> restoration(Seat first, List<Seat> participants) {
         String firstAccount = first.user.bare().toString();
@@ -354,7 +354,7 @@ final class CallSettings {
             requests.add(new Request(sender, configuration(form), !form.isEmpty()));
         }
         requests.addAll(last);
-        return requests;
+        return hasGaps ? List.of() : requests;
     }
 
     /** An instance that still has the room obeys that room's owners, who need not be in the call. */

@@ -179,7 +179,7 @@ public final class RoomServiceModel {
         output.accept(request.result());
     }
 
-    /** Returns false for an unknown nickname. A banned occupant is removed before the request gets its result. */
+    /** Returns false for an unknown nickname. An occupant gets its new presence, or is removed, before the request gets its result. */
     private boolean affiliate(Jid room, Element item, Settings settings) {
         Map<Jid, Jid> present = occupants.get(room);
         Jid account = item.attribute("jid") != null
@@ -199,6 +199,8 @@ public final class RoomServiceModel {
                         Presence.of(Presence.Type.UNAVAILABLE, user, present.remove(user)),
                         settings,
                         "<status code='301'/>");
+            } else if (user.bare().equals(account)) {
+                confirm(Presence.of(Presence.Type.AVAILABLE, user, present.get(user)), settings, "");
             }
         }
         return true;
