@@ -74,14 +74,14 @@ final class BackupCoverageTest {
         GUEST_TABLES.forEach(table -> put(table, GUEST, 1));
     }
 
-    /** {@code RoomRollbackTest} covers the tables of rooms, whose rows must be valid. */
+    /** {@code RoomRollbackTest} and {@code PoolRestoreTest} cover the tables whose rows must be valid. */
     @Test
     void aTableIsRestoredUnlessItsDeclarationSaysWhyNot() throws Exception {
         TableCatalog catalog = Capabilities.catalog();
         LocalTables original = new LocalTables(catalog);
         LocalTables restored = new LocalTables(catalog);
         List<String> tables = catalog.names().stream()
-                .filter(table -> !RoomBackup.isRoomTable(table))
+                .filter(table -> !RoomBackup.isRoomTable(table) && !table.equals("bridge-calls"))
                 .toList();
         // The row of each table has the name of the pool, which makes it an address of that pool too.
         tables.forEach(table ->

@@ -68,6 +68,14 @@ public final class CallRecordStore {
         return CallPlacementStore.keyOf(call) + ' ';
     }
 
+    /** Returns a call's own row for a backup. The copy will lack later changes, so it must not create a protected room away from its home. */
+    public static Row rowToSave(Row row) {
+        CallRecord record = decode(List.of(row), Instant.EPOCH).get(0);
+        record.attachToHome(instance -> "");
+        record.settings().isCreationSeen &= !record.settings().isProtected();
+        return new Row(TABLE, row.key(), FORMAT.write(record::write), row.version());
+    }
+
     /** Returns the records of a bridge's calls, or of all calls if the domain is empty. It omits the idle rooms, which can be many. */
     static List<CallRecord> read(Tables tables, String domain) {
         return decode(withoutIdleRooms(tables.rows(TABLE, domain.isEmpty() ? "" : domain + ' ')), Instant.EPOCH);

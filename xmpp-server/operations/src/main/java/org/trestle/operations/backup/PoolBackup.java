@@ -47,7 +47,7 @@ final class PoolBackup {
         List<Row> rows = new ArrayList<>();
         tables.rows(table).forEachRemaining(row -> {
             if (belongsToPool(tables, row) && !isParticipant(row)) {
-                rows.add(row);
+                rows.add(table.equals(CallRecordStore.TABLE) ? CallRecordStore.rowToSave(row) : row);
             }
         });
         return rows.iterator();
