@@ -160,6 +160,14 @@ final class BackupCoverageTest {
     }
 
     @Test
+    void aBackupOfANodeThatHadNotLoadedItsStateIsRefused() throws Exception {
+        terminal.save("empty.bak", TestBackup.ofUnloadedNode(spare.tables).file());
+        assertContains("holds no data", run(node, 1, "backup check empty"));
+        assertContains("holds no data", run(node, 1, "backup rollback empty --force"));
+        assertContains("holds no data", run(spare, 1, "backup restore empty"));
+    }
+
+    @Test
     void anOlderBackupSaysWhatItLacks() throws Exception {
         terminal.save("plain.bak", new TestBackup(node.tables).file());
         put("callbridge-pools", "cb1", 1);

@@ -76,7 +76,7 @@ public final class UploadBackup implements BackupSection {
                     && selection.isSaved().test(upload.account())
                     && (!file.inS3() || selection.includesS3().test(upload.account()))) {
                 String failure = save(upload, file, out);
-                if (failure != null && uploads.store.get(upload.id()) == null) {
+                if (failure != null && wasDeletedSince(selection, upload)) {
                     out.write(UploadPiece.deletion(upload));
                 } else if (failure != null) {
                     missing.add(describe(upload, failure));
@@ -84,6 +84,13 @@ public final class UploadBackup implements BackupSection {
             }
         }
         return missing;
+    }
+
+    /** A node without a quorum also saves uploads that it has not applied, whose absence from its tables means nothing. */
+    private boolean wasDeletedSince(Selection selection, UploadRecord upload) {
+        return uploads.store.get(upload.id()) == null
+                && uploads.cluster.tables().image().index()
+                        >= selection.tables().index();
     }
 
     static String describe(UploadRecord upload, String reason) {

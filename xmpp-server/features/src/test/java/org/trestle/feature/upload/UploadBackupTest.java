@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.feature.upload.UploadCluster.content;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -157,6 +158,20 @@ final class UploadBackupTest {
         restoreTables();
         assertEquals(List.of(), restore(0));
         assertEquals(404, restored.node(0).get(deleted).statusCode());
+    }
+
+    @Test
+    void anUnreadableFileThatThisNodeHasNotAppliedIsMissing() throws Exception {
+        String unapplied = upload(10);
+        old.node(0).service.store.delete(old.node(0).service.store.all().toList());
+        old.await("the content is deleted", () -> old.holders().isEmpty());
+        TablesSnapshot rows = saved;
+        saved = (TablesSnapshot) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {TablesSnapshot.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("index") ? Long.MAX_VALUE : method.invoke(rows, arguments));
+        assertListsOnly(unapplied, save(false));
     }
 
     @Test

@@ -109,6 +109,9 @@ public final class StoreBackup implements BackupSection {
             missing.add(DataLoss.of(verification.deficit(), "record", "records").describe()
                     + " of archives and profiles that only another member has; take a backup there too");
         }
+        if (!cluster.isLoaded() && selection.tables().size(PostgresSettings.TABLE) > 0) {
+            missing.add("the archived messages that are only in PostgreSQL, whose settings this node has not loaded");
+        }
         if (selection.state().omittedWrites() > 0) {
             missing.add("up to " + selection.state().omittedWrites()
                     + " of the latest changes to archives and profiles, which are only in this node's log and do not fit"

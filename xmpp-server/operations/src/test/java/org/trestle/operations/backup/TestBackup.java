@@ -28,11 +28,22 @@ public final class TestBackup {
     private final byte[] file;
 
     public TestBackup(Tables tables) throws IOException, ConsoleException {
+        this(tables, CONTENTS);
+    }
+
+    /** Returns what an earlier release wrote on a node that had started without a quorum. */
+    public static TestBackup ofUnloadedNode(Tables tables) throws IOException, ConsoleException {
+        return new TestBackup(
+                tables,
+                new BackupManifest(Instant.EPOCH, "0.1.0", 0, "made without a quorum", true, CONTENTS.members()));
+    }
+
+    private TestBackup(Tables tables, BackupManifest contents) throws IOException, ConsoleException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         BackupWriter.write(
                 out,
                 BackupCipher.of(PASSPHRASE, new SecureRandom()),
-                CONTENTS,
+                contents,
                 List.of(),
                 everything(tables),
                 List.of());

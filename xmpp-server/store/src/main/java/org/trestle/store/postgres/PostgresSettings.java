@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Tables;
 public record PostgresSettings(PostgresLocation location, int keepDays) {
     public static final int DEFAULT_KEEP_DAYS = 7;
 
-    static final String TABLE = "store-database";
+    public static final String TABLE = "store-database";
     static final String KEY = "settings";
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);

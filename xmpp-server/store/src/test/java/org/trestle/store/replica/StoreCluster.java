@@ -252,7 +252,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
                         case "rpc" -> this;
                         case "level" -> state.level();
                         case "serving" -> up;
-                        case "isForming" -> false;
+                        case "isLoaded" -> true;
                         case "status" -> status();
                         case "observe" -> observe((ClusterListener) arguments[0]);
                         default -> throw new UnsupportedOperationException(method.getName());
