@@ -64,6 +64,10 @@ public final class PoolMemberWorkload {
     private final World world;
     private final PoolWorkload pool;
     private final List<PoolCaller> accounts;
+
+    /** It is invited when the rooms are created, and comes only after an episode. */
+    private final PoolCaller latecomer;
+
     private final List<Room> rooms = new ArrayList<>();
 
     PoolMemberWorkload(World world, SimCluster cluster, PoolWorkload pool) {
@@ -72,10 +76,11 @@ public final class PoolMemberWorkload {
         accounts = Stream.of("alice", "bob", "carol", "dave")
                 .map(user -> new PoolCaller(world, cluster, user, "members", request -> {}))
                 .toList();
+        latecomer = new PoolCaller(world, cluster, PresenceWorkload.VISITOR, "members", request -> {});
     }
 
     boolean areUsersOnline() {
-        return accounts.stream().allMatch(PoolCaller::isOnline);
+        return accounts.stream().allMatch(PoolCaller::isOnline) && latecomer.isOnline();
     }
 
     /** Creates the rooms. In half of the seeds, every instance has a copy, as after earlier moves. Advances the time. */
@@ -95,6 +100,7 @@ public final class PoolMemberWorkload {
                         .forEach(to ->
                                 pool.instances().forEach(from -> to.rooms().copyFrom(from.rooms(), room.address)));
             }
+            room.owner().invite(room.address, latecomer);
             rooms.add(room);
         }
     }
@@ -107,7 +113,7 @@ public final class PoolMemberWorkload {
         return result != null && !result.isError();
     }
 
-    /** Checks that every room admits its owner at the first attempt, which needs all instances to work. Advances the time. */
+    /** Checks that every room admits its owner and the invited member at the first attempt, which needs all instances to work. Advances the time. */
     public void checkThatRoomsOpen() {
         for (Room room : rooms) {
             room.action = room;
@@ -116,6 +122,11 @@ public final class PoolMemberWorkload {
                 world.fail("ReturnRule: the owner of " + room.address + " gets "
                         + (answer == null ? "no answer" : answer.children()));
             }
+            answer = await(onAnswer -> join(room, latecomer, onAnswer));
+            if (!PoolCaller.admits(answer)) {
+                world.fail("MemberRule: the invited member of " + room.address + " gets " + answer);
+            }
+            leave(room, latecomer);
             room.action = null;
         }
     }
