@@ -81,7 +81,6 @@ import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.Router;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
-import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.session.binding.SessionBindingBackend;
@@ -295,7 +294,8 @@ final class RoutingAndSessionWiring {
                 features::nonza,
                 features.requestCosts(),
                 streamManagers::create);
-        sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
+        sessions =
+                new Sessions(cluster, endpoints, domains, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, () -> fencedError(cluster));
         FinalInputBarrier finalInput = new FinalInputBarrier(cluster, endpoints, timers);
         clientHost = new SessionBindingBackend(
@@ -339,7 +339,7 @@ final class RoutingAndSessionWiring {
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);
-        domains.onRemoved(this::onDomainRemoved);
+        domains.onRemoved(sessions.enforcer()::onDomainRemoved);
         domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);
         tick();
@@ -450,17 +450,6 @@ final class RoutingAndSessionWiring {
     private void onServingChanged(boolean now) {
         if (!now) {
             components.endAll(fencedError(cluster));
-        }
-    }
-
-    /** Closes the clients' streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
-    private void onDomainRemoved(String domain) {
-        StreamError error =
-                StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
-        for (Endpoint endpoint : endpoints.all()) {
-            if (endpoint instanceof ClientSession && endpoint.address().domain().equals(domain)) {
-                endpoint.close(error);
-            }
         }
     }
 

@@ -15,6 +15,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAttributes;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.sm.RemoteResumption;
 import org.trestle.xmpp.stream.StreamError;
@@ -219,7 +220,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
     }
 
     /**
-     * Takes over a session of a lost node: schedules its adoption, or ends it if this node has no replica or other
+     * Takes over a session of a lost node: schedules its adoption, or ends it if it was revoked or this node has no replica or other
      * state for it. Does nothing unless this node is serving, because a starting node replays old log entries about
      * sessions that have long since moved.
      */
@@ -227,7 +228,7 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         if (!cluster.serving() || waiting(known) == null) {
             return;
         }
-        if (hasState(known.session())) {
+        if (hasState(known.session()) && !isRevoked(known)) {
             scheduleAdoption(known);
         } else {
             sessions.unbind(SessionMigration.jid(known), known.session());
@@ -242,6 +243,14 @@ public final class FailoverCoordinator implements ClusterSessionDirectory.Listen
         return store.hasCurrentReplica(id)
                 || (endpoints.get(id) instanceof ClientSession session
                         && (session.isResumable() || session.isRestoring()));
+    }
+
+    /** The lost node has missed the revocations since its failure. A session without a complete replica is checked when it is restored. */
+    private boolean isRevoked(Binding session) {
+        SessionAttributes attributes = store.attributesOf(session.session());
+        return attributes != null
+                && sessions.enforcer().reasonToEnd(SessionMigration.jid(session), session.session(), attributes)
+                        != null;
     }
 
     /** Returns the session's current directory entry if it is still waiting for takeover by this node, or else null. */

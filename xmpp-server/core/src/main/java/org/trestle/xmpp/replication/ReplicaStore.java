@@ -33,6 +33,8 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionAttributes;
+import org.trestle.xmpp.session.SessionLogin;
 
 /**
  * Holds the replicas of other nodes' sessions. When a session moves, it hands the state to the session's new node, from
@@ -146,6 +148,15 @@ final class ReplicaStore implements SessionReplicas {
     /** Returns whether this node has a replica from which the session can continue. */
     boolean hasCurrentReplica(String session) {
         return replicas.containsKey(session) && !outdated.contains(session);
+    }
+
+    /** Returns the attributes in a session's current replica, or null if this node has none with a state. */
+    @Nullable
+    SessionAttributes attributesOf(String session) {
+        SessionReplica replica = replicas.get(session);
+        return replica == null || outdated.contains(session) || replica.interruptedMove() != 0
+                ? null
+                : replica.attributes();
     }
 
     /** Returns {@link DuplicateFilter#highestNumbers} of a session's replica. */
@@ -553,9 +564,19 @@ final class ReplicaStore implements SessionReplicas {
                 .exceptionally(failure -> replica)
                 .thenAccept(complete -> cluster.bus().loop().execute(() -> {
                     synchronized (complete) {
-                        complete.rerouteUnacknowledged(router, session, timers.now());
+                        if (hasAccountEnded(complete)) {
+                            complete.unacknowledged()
+                                    .forEach(sent -> router.returnUnacknowledged(sent.stanza(), sent.copy()));
+                        } else {
+                            complete.rerouteUnacknowledged(router, session, timers.now());
+                        }
                     }
                 }));
+    }
+
+    private boolean hasAccountEnded(SessionReplica replica) {
+        return Jid.parse(replica.address()) instanceof FullJid jid
+                && SessionLogin.hasAccountEnded(cluster.tables(), jid, replica.attributes());
     }
 
     /**

@@ -27,6 +27,7 @@ import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.session.SessionAttributes;
 import org.trestle.xmpp.sm.UnacknowledgedQueue;
 
 /**
@@ -626,6 +627,17 @@ final class SessionReplica {
 
     SessionState state() {
         return SessionState.decode(state).withAttributes(changedAttributes);
+    }
+
+    /** Returns a copy of the session's attributes, which is empty while this replica lacks the state. Thread-safe. */
+    SessionAttributes attributes() {
+        SessionAttributes attributes = new SessionAttributes();
+        synchronized (this) {
+            if (state.length > 0) {
+                attributes.putEntries(state().attributes());
+            }
+        }
+        return attributes;
     }
 
     int handled() {

@@ -8,7 +8,6 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.SessionAttribute;
-import org.trestle.xmpp.session.SessionAttributes;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.sm.ReplicatedSentCount;
@@ -27,11 +26,7 @@ final class SessionReplicaConverter {
         if (replica.interruptedMove() != 0) {
             return replica.interruptedMove();
         }
-        SessionAttributes attributes = new SessionAttributes();
-        synchronized (replica) {
-            attributes.putEntries(replica.state().attributes());
-        }
-        return attributes.get(MOVE_INDEX);
+        return replica.attributes().get(MOVE_INDEX);
     }
 
     /** Returns the part of the session's state that rarely changes. */
@@ -82,6 +77,7 @@ final class SessionReplicaConverter {
         Set<String> entries = new HashSet<>(state.attributes());
         session.query(ResumableStream.resumedQuery(SessionUrlParameterCodec.remove(entries), session.query()));
         session.attributes().putEntries(entries);
+        session.login().restore();
         session.attributes().put(MOVE_INDEX, ReplicaWriter.of(session).moveIndex());
         session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());

@@ -247,7 +247,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     public boolean isRevoked() {
-        return isClosed() && (login.hasAccountEnded() || login.isRevoked());
+        return isClosed() && login.isRevoked();
     }
 
     /** Returns whether the stanza being handled is replayed or resent, and an error for it has been sent to the client already. */

@@ -78,6 +78,9 @@ public interface FailoverRouting {
         rerouteUnacknowledged(stanza, copy, at, position, session, StanzaOrigin.none());
     }
 
+    /** Returns a stanza that the session of a deleted account did not acknowledge. The name may belong to somebody else by now. */
+    void returnUnacknowledged(Stanza stanza, boolean copy);
+
     /**
      * Decides about a stanza that was buffered until its session had been restored. Returns what the client gets, or null
      * if the stanza was dropped or returned to its sender.

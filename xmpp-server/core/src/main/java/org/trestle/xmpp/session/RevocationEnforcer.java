@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.CredentialRevocations;
@@ -13,17 +14,21 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.UnboundLogin;
 
 /**
- * Ends this node's sessions and waiting streams when their credential is revoked or their account is deleted. A session
- * that has no node at that moment is checked when it is restored. Thread-safe.
+ * Ends this node's sessions and waiting streams when their credential is revoked, their account is deleted or their domain is removed. A
+ * session that has no running node misses that event, so the node that takes it over or restores it {@linkplain #reasonToEnd checks the
+ * present state}. Thread-safe.
  */
 public final class RevocationEnforcer implements AutoCloseable {
-    static final StreamError LOGGED_OUT = StreamError.of(
+    private static final StreamError LOGGED_OUT = StreamError.of(
             StreamError.Condition.POLICY_VIOLATION,
             "this device was logged out, the password was changed, or the account was disabled");
 
@@ -32,6 +37,7 @@ public final class RevocationEnforcer implements AutoCloseable {
 
     private final Cluster cluster;
     private final Endpoints endpoints;
+    private final Predicate<String> isLocalDomain;
     private final Consumer<Binding> unbind;
     private final CredentialRevocations revocations;
     private final List<ListenerRegistration> subscriptions;
@@ -39,9 +45,11 @@ public final class RevocationEnforcer implements AutoCloseable {
     /** The streams without a session, by account. The limit on connections bounds their number. */
     private final Map<String, Set<WaitingStream>> waiting = new ConcurrentHashMap<>();
 
-    RevocationEnforcer(Cluster cluster, Endpoints endpoints, Consumer<Binding> unbind) {
+    RevocationEnforcer(
+            Cluster cluster, Endpoints endpoints, Predicate<String> isLocalDomain, Consumer<Binding> unbind) {
         this.cluster = cluster;
         this.endpoints = endpoints;
+        this.isLocalDomain = isLocalDomain;
         this.unbind = unbind;
         this.revocations = new CredentialRevocations(cluster.tables());
         this.subscriptions = List.of(
@@ -56,10 +64,39 @@ public final class RevocationEnforcer implements AutoCloseable {
         return revocations;
     }
 
+    Tables tables() {
+        return cluster.tables();
+    }
+
     /** Returns the row of an account, or null for an anonymous user. */
     @Nullable
     Row accountRow(String account) {
         return cluster.tables().get(Sessions.ACCOUNTS, account);
+    }
+
+    /** Returns why the session with these attributes must not continue, or null if it may. */
+    public @Nullable StreamError reasonToEnd(FullJid jid, String session, SessionAttributes attributes) {
+        if (SessionLogin.hasAccountEnded(cluster.tables(), jid, attributes)) {
+            return REMOVED;
+        }
+        if (revocations.isRevoked(jid.bareJid().toString(), SessionLogin.credentialOf(attributes, jid, session))) {
+            return LOGGED_OUT;
+        }
+        return isLocalDomain.test(jid.domain()) ? null : domainGone(jid.domain());
+    }
+
+    /** Closes the clients' streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
+    public void onDomainRemoved(String domain) {
+        StreamError error = domainGone(domain);
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ClientSession && endpoint.address().domain().equals(domain)) {
+                endpoint.close(error);
+            }
+        }
+    }
+
+    private static StreamError domainGone(String domain) {
+        return StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
     }
 
     /** Issues the credential of a stream that has authenticated, and runs {@code revoked} if it is revoked. */

@@ -3,6 +3,7 @@ package org.trestle.xmpp.session;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Binding;
@@ -46,6 +47,7 @@ public final class Sessions implements AutoCloseable {
     public Sessions(
             Cluster cluster,
             Endpoints endpoints,
+            Predicate<String> isLocalDomain,
             PendingUnbinds unbinds,
             SessionContext sessionContext,
             StreamNegotiationHooks features,
@@ -67,6 +69,7 @@ public final class Sessions implements AutoCloseable {
         this.enforcer = new RevocationEnforcer(
                 cluster,
                 endpoints,
+                isLocalDomain,
                 binding -> unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session()));
     }
 

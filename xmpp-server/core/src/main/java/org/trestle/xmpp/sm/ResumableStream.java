@@ -587,6 +587,10 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     }
 
     private void reroute(List<UnacknowledgedQueue.SentStanza> left) {
+        if (session.login().hasAccountEnded()) {
+            left.forEach(sent -> shared.failover().returnUnacknowledged(sent.stanza(), sent.copy()));
+            return;
+        }
         for (UnacknowledgedQueue.SentStanza sent : left) {
             shared.failover()
                     .rerouteUnacknowledged(

@@ -64,7 +64,7 @@ public final class AccountDevices {
         List<Binding> sessions = cluster.directory().bindings(account.toString()).stream()
                 .filter(session -> names == null || names.contains(DeviceNames.of(session)))
                 .toList();
-        // The revocation ends the sessions by itself, except on nodes of an earlier release.
+        // The revocation ends the sessions by itself, except on a node that has failed and is not declared lost yet.
         return accounts.revocations()
                 .revoke(account.toString(), names)
                 .thenCompose(revoked -> CompletableFuture.allOf(sessions.stream()

@@ -55,7 +55,7 @@ public final class UserAccessCommands {
         String jid = UserDeviceCommands.bareJid(request);
         List<Binding> sessions = cluster.directory().bindings(jid);
         Await.appliedEverywhere(cluster, accounts.enable(jid, false));
-        // Nodes of an earlier release end a session only when its directory entry is removed.
+        // This also ends the sessions of a node that has failed, and is not declared lost yet.
         end(cluster.directory().bindings(jid));
         return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
     }

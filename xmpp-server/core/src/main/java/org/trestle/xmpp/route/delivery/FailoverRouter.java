@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -158,6 +159,15 @@ public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
             meters.dropped(StanzaDropReason.ELSEWHERE);
         } else {
             rerouter.reroute(routedAgain(UndeliveredStanzaPolicy.withDelayStamp(message, at), origin), session);
+        }
+    }
+
+    @Override
+    public void returnUnacknowledged(Stanza stanza, boolean copy) {
+        if (stanza instanceof Presence || (copy && stanza.to() instanceof FullJid)) {
+            meters.dropped(stanza instanceof Presence ? StanzaDropReason.PRESENCE_TO_NOBODY : StanzaDropReason.COPY);
+        } else {
+            bounces.bounce(stanza, StanzaBouncer.SESSION_ENDED);
         }
     }
 }
