@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.jid.BareJid;
@@ -114,6 +115,33 @@ final class CustodyTest extends SmallMemoryCluster {
         cluster.node(losesNode ? 1 : 0).dropsFrames = frame -> true;
 
         expectOnlyAtGateway("first", "second", "third");
+    }
+
+    /** The new session is on the gateway's node, and the first node is slow to send. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void aNewLoginQueuesItsStanzasBehindThoseOfThePreviousOne(boolean logsOut, boolean moves) throws Exception {
+        gateway.breakConnection();
+        Peer previous = track(cluster.node(0).client("alice", "phone"));
+        previous.enable(true, 0);
+        send(previous, GATEWAY, "first");
+        assertAcknowledged(Sender.RESUMABLE_CLIENT, previous);
+        if (logsOut) {
+            previous.closeStream();
+        }
+        Peer next = track(cluster.node(moves ? 0 : 2).client("alice", "phone"));
+        if (moves) {
+            String id = next.enable(true, 0);
+            cluster.settle();
+            next = resume(next, 2, id);
+        }
+
+        send(next, GATEWAY, "second");
+
+        cluster.node(0).dropsFrames = frame -> true;
+        expectOnlyAtGateway("first", "second");
+        cluster.node(0).dropsFrames = frame -> false;
+        lose(0);
     }
 
     @ParameterizedTest

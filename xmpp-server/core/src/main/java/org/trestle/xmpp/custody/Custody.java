@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,7 +43,7 @@ import org.trestle.xmpp.route.bus.Envelope;
  *
  * <ol>
  *   <li>An owed stanza is acknowledged only when the standby has it. The standby takes it over when this node's epoch ends.
- *   <li>A sender that continues on another node or event loop first {@linkplain #claim claims} copies of its owed stanzas, and its later
+ *   <li>A sender that continues on another node or event loop, or logs in again, first {@linkplain #claim claims} copies of its owed stanzas, and its later
  *       stanzas queue behind them.
  *   <li>Every node that has an owed stanza delivers it, unless it learns that another copy has arrived.
  *       The recipient drops the duplicates by their sequence number.
@@ -106,7 +107,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     private final OwedStanzaIndex owed = new OwedStanzaIndex(this::nextPosition);
     private final Map<UUID, WaitingStanza> tickets = new HashMap<>();
     private final CustodyReplicas replicas;
-    private final Map<Claim, Jid> claims = new LinkedHashMap<>();
+    private final Map<Jid, Set<Claim>> claims = new LinkedHashMap<>();
     private long lastPosition;
 
     /** The log index of the latest loss of a node, or 0 if this server has seen none. */
@@ -251,12 +252,12 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     }
 
     /** Returns whether this node has owed stanzas of the sender, or does not know that yet. */
-    private boolean owes(Jid sender) {
+    public boolean owes(Jid sender) {
         if (isIdle) {
             return false;
         }
         synchronized (lock) {
-            return owed.has(sender) || claims.containsValue(sender);
+            return owed.has(sender) || claims.containsKey(sender);
         }
     }
 
@@ -278,7 +279,8 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             if (isClosed || !cluster.serving()) {
                 return CompletableFuture.completedFuture(null);
             }
-            claims.put(claim, sender.address());
+            claims.computeIfAbsent(sender.address(), first -> new LinkedHashSet<>(2))
+                    .add(claim);
             isIdle = false;
             index = lossIndex;
         }
@@ -290,7 +292,8 @@ public final class Custody implements ClusterSessionDirectory.Listener {
         List<Copy> copies;
         synchronized (lock) {
             copies = copy(stanzas);
-            claims.remove(claim);
+            claims.computeIfPresent(
+                    sender.address(), (address, own) -> own.remove(claim) && own.isEmpty() ? null : own);
             isIdle = tickets.isEmpty() && claims.isEmpty();
         }
         route(copies, sender.loop(), owner -> sourceAfterClaim(owner, sender));
@@ -429,7 +432,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             takeOver(replicas.removeIf(source -> source.node().equals(node) && hasEnded(source)));
             lossIndex = index;
             replicator.onLoss(index);
-            running = List.copyOf(claims.keySet());
+            running = runningClaims();
         }
         if (!running.isEmpty()) {
             cluster.bus().loop().execute(() -> running.forEach(claim -> claim.start(index)));
@@ -482,9 +485,13 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     private void cancelClaims() {
         List<Claim> running;
         synchronized (lock) {
-            running = List.copyOf(claims.keySet());
+            running = runningClaims();
         }
         running.forEach(Claim::cancel);
+    }
+
+    private List<Claim> runningClaims() {
+        return claims.values().stream().flatMap(Set::stream).toList();
     }
 
     /** Ends the server's part while its node keeps running. The standby takes over its owed stanzas. */

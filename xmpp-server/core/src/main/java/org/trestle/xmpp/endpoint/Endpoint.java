@@ -793,6 +793,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
             outbox.setCsiQueue(null);
             outbox.discardBacklog();
             stateChanged();
+            context.replication().onClosed(this);
             onClosed();
         }
     }

@@ -46,6 +46,9 @@ public interface NodeReplicationStatus {
      */
     CompletionStage<?> claimOwedStanzas(Endpoint endpoint);
 
+    /** Called on an endpoint's event loop when it closes, so that the next one with its address can claim its acknowledged stanzas. */
+    void onClosed(Endpoint endpoint);
+
     /**
      * Like {@link #whenSafe}, but covers only what the endpoint's own event loop has sent, and therefore wakes no other
      * loop. Must be called on that loop.

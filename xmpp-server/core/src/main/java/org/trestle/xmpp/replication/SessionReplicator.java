@@ -538,7 +538,17 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
 
     @Override
     public CompletionStage<?> claimOwedStanzas(Endpoint endpoint) {
-        return supportsFailover() ? custody.claim(endpoint) : CompletableFuture.completedFuture(null);
+        return supportsFailover() || custody.owes(endpoint.address())
+                ? custody.claim(endpoint)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /** A single node acknowledges at once. Its stanzas need custody only when their sender may return on another event loop. */
+    @Override
+    public void onClosed(Endpoint endpoint) {
+        if (!supportsFailover() && endpoint.acknowledgementScope() != null) {
+            custody.take(endpoint, custody.mark(), () -> {});
+        }
     }
 
     /** See {@link Custody#hasUnreplicated}. */

@@ -493,6 +493,21 @@ public final class ClientSession extends Endpoint implements UserSession {
         }
     }
 
+    /**
+     * Keeps the client's stanzas behind those that were acknowledged to earlier sessions with its address, and still wait.
+     *
+     * @param replaced the previous session, if it was on this node. Its event loop closes it first.
+     */
+    public void continueOrderAfterLogin(@Nullable Endpoint replaced) {
+        attributes.put(IS_OWING, true); // The session may move before its first acknowledgement.
+        if (replaced == null) {
+            continueBehindOwedStanzas();
+        } else {
+            order.awaitFirst(CompletableFuture.runAsync(() -> {}, replaced::runLater)
+                    .thenComposeAsync(closed -> context().replication().claimOwedStanzas(this), this::runLater));
+        }
+    }
+
     @Override
     public @Nullable String acknowledgementScope() {
         return manager.isEnabled() ? id() : null;

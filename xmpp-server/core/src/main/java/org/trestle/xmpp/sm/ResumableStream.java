@@ -112,10 +112,6 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         }
         mode = Mode.ENABLED;
         inbound.startCounting();
-        if (session.stream().leaseRequest() != null) {
-            session.continueBehindOwedStanzas(); // The previous instance may have left as soon as its stanzas were
-            // acknowledged.
-        }
         if (!resume || session.stream().leftDuringLogin() || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }

@@ -14,6 +14,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -78,9 +79,17 @@ final class ResourceBinder {
         this.isInfrastructure = isInfrastructure;
     }
 
-    /** A bind request in progress, and the result that its client is waiting for. */
+    /**
+     * A bind request in progress, and the result that its client is waiting for.
+     *
+     * @param isRandom whether the server has chosen the resource, so that no earlier session has had it
+     */
     private record BindRequest(
-            XmppStream stream, ConflictPolicy policy, int attempt, CompletableFuture<BindResult> result) {}
+            XmppStream stream,
+            ConflictPolicy policy,
+            boolean isRandom,
+            int attempt,
+            CompletableFuture<BindResult> result) {}
 
     CompletionStage<BindResult> bind(
             XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy) {
@@ -95,7 +104,11 @@ final class ResourceBinder {
         Binding previous = cluster.directory().binding(account.toString(), jid.resource());
         LeaseRequest request = stream.leaseRequest();
         if (request != null && isInfrastructure.test(account)) {
-            bindWithLease(new BindRequest(stream, ConflictPolicy.REFUSE, 1, result), jid, request, previous);
+            bindWithLease(
+                    new BindRequest(stream, ConflictPolicy.REFUSE, resource == null, 1, result),
+                    jid,
+                    request,
+                    previous);
             return result;
         }
         Lease lease = leases.of(jid.toString());
@@ -105,7 +118,7 @@ final class ResourceBinder {
             return result;
         }
         if (previous != null && isInfrastructure.test(account)) {
-            BindRequest claim = new BindRequest(stream, ConflictPolicy.REPLACE, 1, result);
+            BindRequest claim = new BindRequest(stream, ConflictPolicy.REPLACE, resource == null, 1, result);
             livenessProbe
                     .isAlive(previous)
                     .thenAccept(alive -> stream.loop().execute(() -> {
@@ -117,7 +130,7 @@ final class ResourceBinder {
                     }));
             return result;
         }
-        BindRequest claim = new BindRequest(stream, policy, 1, result);
+        BindRequest claim = new BindRequest(stream, policy, resource == null, 1, result);
         if (isInUse(jid)) {
             resolveConflict(claim, jid);
         } else {
@@ -224,7 +237,7 @@ final class ResourceBinder {
                     claim.result.complete(refused(RESOURCE_IN_USE));
                 } else {
                     claim(
-                            new BindRequest(claim.stream, claim.policy, claim.attempt + 1, claim.result),
+                            new BindRequest(claim.stream, claim.policy, true, claim.attempt + 1, claim.result),
                             names.withRandomSuffix(jid));
                 }
             }
@@ -270,6 +283,7 @@ final class ResourceBinder {
         if (previous != null) {
             session.guardOrderAfterRebind(previous.waiting() || !previous.node().equals(cluster.self()));
         }
+        Endpoint replaced = previous == null ? null : endpoints.get(previous.session());
         sessions.register(session);
         endpoints.setBeingBound(jid, true);
         CompletionStage<Optional<Binding>> bound = claim.policy == ConflictPolicy.REPLACE
@@ -293,6 +307,9 @@ final class ResourceBinder {
                 resolveConflict(claim, jid);
             } else {
                 session.lifecycle().establish();
+                if (!claim.isRandom) {
+                    session.continueOrderAfterLogin(replaced);
+                }
                 claim.result.complete(new BindResult.Bound(jid, session));
             }
         }));
