@@ -24,10 +24,13 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Stanzas that are acknowledged while they wait for a gateway or a sleeping session. Each node is the standby of the previous one. */
@@ -46,6 +49,7 @@ final class CustodyTest extends SmallMemoryCluster {
 
     private Peer gateway;
     private String resumptionId;
+    private String sequenceName = "link";
     private int sent;
 
     @BeforeEach
@@ -154,6 +158,71 @@ final class CustodyTest extends SmallMemoryCluster {
         expectOnlyAtGateway("first", "second", "third");
         lose(0);
         assertNull(gateway.next());
+    }
+
+    /** The successor is on the gateway's node. Its stanzas would arrive first if it had no copies. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSwitchKeepsTheAcknowledgedStanzasOfTheFormerInstance(boolean losesNode) throws Exception {
+        owe(Sender.CONNECTOR, "first", "second");
+        if (losesNode) {
+            lose(0);
+        }
+
+        Peer successor = switchInstance();
+        send(successor, GATEWAY, "third");
+
+        expectOnlyAtGateway("first", "second", "third");
+    }
+
+    @Test
+    void theNodeOfAFormerInstanceDeliversOnlyWhatItHasAcknowledged() throws Exception {
+        Peer former = owe(Sender.CONNECTOR, "acknowledged");
+        cluster.node(1).answers.remove(UPDATES);
+        send(former, GATEWAY, "unacknowledged");
+        requestSequence(former);
+        passMillis(500);
+
+        endLease();
+        track(cluster.node(2).connector("cb2", "successor", false));
+
+        expectOnlyAtGateway("acknowledged");
+    }
+
+    @Test
+    void aSwitchKeepsTheStanzasForASleepingSessionButNotTheWithdrawnPresence() throws Exception {
+        Peer phone = account(1, "bob");
+        String phoneId = enabled(phone);
+        lose(1);
+        Peer former = connect(Sender.CONNECTOR, 0);
+        former.send(Presence.of(Presence.Type.AVAILABLE, null, phone.jid));
+        sent++;
+        send(former, phone.jid, "first");
+        assertAcknowledged(Sender.CONNECTOR, former);
+
+        send(switchInstance(), phone.jid, "second");
+
+        Peer resumed = resume(phone, 2, phoneId);
+        resumed.expectMessage("first");
+        resumed.expectMessage("second");
+        resumed.expectNothing();
+    }
+
+    private void endLease() throws Exception {
+        await(new ConnectorLeases(cluster.node(2), cluster.timers)
+                .update(
+                        "cb2." + TestCluster.DOMAIN,
+                        lease -> lease.vacated(Lease.Cause.SWITCHED, cluster.timers.now(), "")));
+        cluster.settle();
+    }
+
+    private Peer switchInstance() throws Exception {
+        endLease();
+        Peer successor = track(cluster.node(2).connector("cb2", "successor", false));
+        sequenceName = "successor";
+        sent = 0;
+        requestSequence(successor);
+        return successor;
     }
 
     /** The first node discards the session's first stanza after the move. The second one stays behind that of another sender. */
@@ -399,7 +468,7 @@ final class CustodyTest extends SmallMemoryCluster {
 
     private void requestSequence(Peer component) throws Exception {
         Element sequence = Element.of("sequence", "urn:trestle:sequence:0")
-                .attribute("name", "link")
+                .attribute("name", sequenceName)
                 .attribute("count", Integer.toString(sent))
                 .build();
         component.send(Iq.of(Iq.Type.SET, null, null, "sequence-" + sent, sequence));

@@ -192,6 +192,27 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             task.run();
             return;
         }
+        List<WaitingStanza> stanzas = oweAll(sender, mark);
+        boolean owes = owes(sender.address());
+        sender.recordOwing(owes);
+        if (owes) {
+            replicator.whenReplicated(() -> sender.onLoop(() -> {
+                if (!sender.isClosed()) {
+                    stanzas.forEach(WaitingStanza::markAcknowledged);
+                }
+                task.run();
+            }));
+        } else {
+            task.run();
+        }
+    }
+
+    /** Takes the waiting stanzas of a sender that has got its acknowledgements without {@link #take}. */
+    public void takeAcknowledged(Endpoint sender) {
+        oweAll(sender, mark()).forEach(WaitingStanza::markAcknowledged);
+    }
+
+    private List<WaitingStanza> oweAll(Endpoint sender, long mark) {
         List<WaitingStanza> stanzas = sender.isRevoked() ? List.of() : waiting.removeAll(sender, mark);
         if (!stanzas.isEmpty()) {
             OwedSender identity = OwedSender.of(sender, cluster.tables());
@@ -199,13 +220,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
                 stanzas.forEach(each -> owe(identity, each));
             }
         }
-        boolean owes = owes(sender.address());
-        sender.recordOwing(owes);
-        if (owes) {
-            replicator.whenReplicated(() -> sender.onLoop(task));
-        } else {
-            task.run();
-        }
+        return stanzas;
     }
 
     private void owe(OwedSender sender, WaitingStanza stanza) {

@@ -41,9 +41,9 @@ record OwedStanza(
         return new OwedStanza(id, sender, stanza, hops, sequence, number, session, true);
     }
 
-    /** Returns the envelope of a copy. Another node may deliver the stanza too. */
+    /** Returns the envelope of a copy. Another node may deliver the stanza too, and may have acknowledged it. */
     Envelope envelope(@Nullable StanzaSource source) {
-        return new Envelope(stanza, source, hops, sequence, number, true, null);
+        return new Envelope(stanza, source, hops, sequence, number, true, null).acceptedIf(true);
     }
 
     int footprint() {

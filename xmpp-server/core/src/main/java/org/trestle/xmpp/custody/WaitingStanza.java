@@ -43,6 +43,7 @@ final class WaitingStanza implements QueueTicket {
 
     private List<EventExecutor> otherLoops = List.of();
     private volatile boolean isOwed;
+    private volatile boolean mayBeAcknowledged;
     private volatile boolean isShared;
     private volatile boolean isRefused;
     private volatile boolean isAbandoned;
@@ -213,6 +214,15 @@ final class WaitingStanza implements QueueTicket {
     @Override
     public boolean isOwed() {
         return isOwed;
+    }
+
+    void markAcknowledged() {
+        mayBeAcknowledged = true;
+    }
+
+    @Override
+    public boolean mayBeAcknowledged() {
+        return mayBeAcknowledged;
     }
 
     @Override

@@ -546,8 +546,8 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /** A single node acknowledges at once. Its stanzas need custody only when their sender may return on another event loop. */
     @Override
     public void onClosed(Endpoint endpoint) {
-        if (!supportsFailover() && endpoint.acknowledgementScope() != null) {
-            custody.take(endpoint, custody.mark(), () -> {});
+        if (!supportsFailover() && endpoint.acknowledgementScope() != null && !endpoint.willResend()) {
+            custody.takeAcknowledged(endpoint);
         }
     }
 

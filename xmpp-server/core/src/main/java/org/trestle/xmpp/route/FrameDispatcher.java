@@ -134,7 +134,14 @@ final class FrameDispatcher {
         StanzaSource source = new OtherNodeStanzaSource(
                 link, node, sourceOf(stanza), new SequenceId(routed.session()).session(), priorityOf(routed));
         Envelope envelope = new Envelope(
-                stanza, source, routed.hops() + 1, routed.session(), routed.number(), routed.mayBeResent(), receipt);
+                        stanza,
+                        source,
+                        routed.hops() + 1,
+                        routed.session(),
+                        routed.number(),
+                        routed.mayBeResent(),
+                        receipt)
+                .acceptedIf(routed.mayBeAcknowledged());
         if (routed.recipient() == RecipientSelectionMode.ADDRESS) {
             router.accept(envelope);
         } else {

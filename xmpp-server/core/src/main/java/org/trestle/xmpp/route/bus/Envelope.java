@@ -25,6 +25,7 @@ import org.trestle.xmpp.session.ClientSession;
  * @param sequenceNumber the sender's sequence number, or 0 if duplicates are not filtered
  * @param receipt confirms the stanza to the component's queue that keeps it; null if no queue does
  * @param ticket that of an earlier queue, which the next one shares; it does not outlast a change of the route
+ * @param isAccepted see {@link #mayBeAcknowledged}
  */
 public record Envelope(
         Stanza stanza,
@@ -34,7 +35,8 @@ public record Envelope(
         int sequenceNumber,
         boolean mayBeResent,
         @Nullable DeliveryReceipt receipt,
-        QueueTicket ticket)
+        QueueTicket ticket,
+        boolean isAccepted)
         implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
     public static final int MAX_HOPS = 3;
@@ -50,7 +52,7 @@ public record Envelope(
             int sequenceNumber,
             boolean mayBeResent,
             @Nullable DeliveryReceipt receipt) {
-        this(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, QueueTicket.NONE);
+        this(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, QueueTicket.NONE, false);
     }
 
     public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
@@ -123,12 +125,34 @@ public record Envelope(
         return hops > 0 && stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null;
     }
 
+    /** Returns whether the cluster has taken responsibility for the stanza, so that the end of its sender's lease must not discard it. */
+    public boolean mayBeAcknowledged() {
+        return isAccepted || ticket.mayBeAcknowledged();
+    }
+
+    /** Returns an envelope that {@linkplain #mayBeAcknowledged may be acknowledged} if the condition holds. */
+    public Envelope acceptedIf(boolean condition) {
+        return condition
+                ? new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, ticket, true)
+                : this;
+    }
+
     public Envelope withReceipt(DeliveryReceipt confirmation) {
-        return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, confirmation);
+        return new Envelope(
+                stanza,
+                source,
+                hops,
+                session,
+                sequenceNumber,
+                mayBeResent,
+                confirmation,
+                QueueTicket.NONE,
+                mayBeAcknowledged());
     }
 
     public Envelope withTicket(QueueTicket other) {
-        return new Envelope(stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, other);
+        return new Envelope(
+                stanza, source, hops, session, sequenceNumber, mayBeResent, receipt, other, mayBeAcknowledged());
     }
 
     /** Returns the {@code to} address, which every routed stanza has. */
@@ -146,12 +170,22 @@ public record Envelope(
 
     /** Returns this stanza with its hop count incremented. */
     public Envelope nextHop() {
-        return new Envelope(stanza, source, hops + 1, session, sequenceNumber, mayBeResent, null);
+        return new Envelope(
+                stanza,
+                source,
+                hops + 1,
+                session,
+                sequenceNumber,
+                mayBeResent,
+                null,
+                QueueTicket.NONE,
+                mayBeAcknowledged());
     }
 
     /** Returns an envelope for {@code other} with the same routing metadata as this one. */
     public Envelope with(Stanza other) {
-        return new Envelope(other, source, hops, session, sequenceNumber, mayBeResent, null);
+        return new Envelope(
+                other, source, hops, session, sequenceNumber, mayBeResent, null, QueueTicket.NONE, mayBeAcknowledged());
     }
 
     /**

@@ -19,6 +19,7 @@ public sealed interface Frame {
      * @param number the sender's sequence number for duplicate detection, or 0 if there is none
      * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
      *     releases
+     * @param mayBeAcknowledged see {@link Envelope#mayBeAcknowledged}; release 1.5.0 ignores it
      */
     record RoutedStanza(
             RecipientSelectionMode recipient,
@@ -28,7 +29,8 @@ public sealed interface Frame {
             int number,
             Stanza stanza,
             @Nullable Priority sender,
-            boolean mayBeResent)
+            boolean mayBeResent,
+            boolean mayBeAcknowledged)
             implements Frame {
         public RoutedStanza(
                 RecipientSelectionMode recipient,
@@ -37,7 +39,7 @@ public sealed interface Frame {
                 String session,
                 int number,
                 Stanza stanza) {
-            this(recipient, hops, endpoint, session, number, stanza, null, false);
+            this(recipient, hops, endpoint, session, number, stanza, null, false, false);
         }
     }
 

@@ -23,7 +23,7 @@ import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
  * Strings and numbers are encoded by {@link StanzaCodec}. A tracked stanza is preceded by its queue ID (64 bits) and
  * position (32 bits).
  *
- * <p>The bits above the lower 32 of the sequence number hold the priority of the sender and {@link #RESENT}. Earlier releases ignore them.
+ * <p>The bits above the lower 32 of the sequence number hold the priority of the sender, {@link #RESENT} and {@link #ACKNOWLEDGED}. Earlier releases ignore them.
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals of RecipientSelectionMode are part of the frame format.
 public final class FrameCodec {
@@ -35,6 +35,7 @@ public final class FrameCodec {
     private static final int HAS_SESSION = 0x40;
     private static final int HAS_NUMBER = 0x80;
     private static final long RESENT = 1L << 34;
+    private static final long ACKNOWLEDGED = 1L << 35;
 
     /**
      * The sender priorities in the order of their numeric codes in a frame. The first has code 1, and code 0 stands for
@@ -62,7 +63,8 @@ public final class FrameCodec {
         long priority = routed.sender() == null ? 0 : PRIORITIES.indexOf(routed.sender()) + 1;
         long numberAndPriority = priority << Integer.SIZE
                 | Integer.toUnsignedLong(routed.number())
-                | (routed.mayBeResent() ? RESENT : 0);
+                | (routed.mayBeResent() ? RESENT : 0)
+                | (routed.mayBeAcknowledged() ? ACKNOWLEDGED : 0);
         ByteBuf out = allocator.buffer(payload.length + to.length() + from.length() + 96);
         if (queueId != 0) {
             out.writeByte(FrameType.TRACKED).writeLong(queueId).writeInt(number);
@@ -244,7 +246,8 @@ public final class FrameCodec {
                 (int) numberAndPriority,
                 stanza,
                 priority == 0 ? null : PRIORITIES.get(priority - 1),
-                (numberAndPriority & RESENT) != 0);
+                (numberAndPriority & RESENT) != 0,
+                (numberAndPriority & ACKNOWLEDGED) != 0);
     }
 
     private static String text(@Nullable Jid jid) {

@@ -18,12 +18,13 @@ public final class QueueSequence {
         }
         int number = lastNumber.updateAndGet(last -> last == -1 ? 1 : last + 1);
         return new Envelope(
-                envelope.stanza(),
-                envelope.source(),
-                envelope.hops(),
-                envelope.sequence().inQueue(name).text(),
-                number,
-                envelope.mayBeResent(),
-                null);
+                        envelope.stanza(),
+                        envelope.source(),
+                        envelope.hops(),
+                        envelope.sequence().inQueue(name).text(),
+                        number,
+                        envelope.mayBeResent(),
+                        null)
+                .acceptedIf(envelope.mayBeAcknowledged());
     }
 }

@@ -35,6 +35,11 @@ public interface QueueTicket {
         return false;
     }
 
+    /** Returns whether the stanza became owed, and the standby had it, while its sender could still get an acknowledgement. */
+    default boolean mayBeAcknowledged() {
+        return false;
+    }
+
     /**
      * Returns whether the queue must discard the stanza. Either another copy has arrived, or this node was declared lost, and its standby
      * has taken over this stanza or an earlier one of its sender.

@@ -89,7 +89,8 @@ public final class RoutingFrameSender {
                 envelope.sequenceNumber(),
                 envelope.stanza(),
                 envelope.source() == null ? null : envelope.priority(),
-                envelope.mayBeResent());
+                envelope.mayBeResent(),
+                envelope.mayBeAcknowledged());
     }
 
     private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult result) {

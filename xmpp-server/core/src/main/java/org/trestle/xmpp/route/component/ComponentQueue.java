@@ -354,7 +354,7 @@ final class ComponentQueue {
         // A connection on this event loop may confirm the stanza before the call returns.
         Entry next = unsent.remove();
         unconfirmed.add(next);
-        if (!services.transfers.send(current, next.numbered)) {
+        if (!services.transfers.send(current, next.numbered.acceptedIf(next.ticket.mayBeAcknowledged()))) {
             unsent.addFirst(unconfirmed.removeLast());
             return false;
         }

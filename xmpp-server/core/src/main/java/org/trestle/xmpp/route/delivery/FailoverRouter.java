@@ -142,9 +142,13 @@ public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
         return undelivered.admit(session, arrival, copy, routedAgain(stanza, origin));
     }
 
-    /** The hop count of 1 marks a message as already routed, so that it gets no second stanza ID and no carbon copies. */
+    /**
+     * The hop count of 1 marks a message as already routed, so that it gets no second stanza ID and no carbon copies. A stanza without an
+     * envelope has been in a session's queue, and has therefore been accepted.
+     */
     private static Envelope routedAgain(Stanza stanza, StanzaOrigin origin) {
-        return new Envelope(stanza, null, 1, origin.sequenceId(), origin.sequenceNumber());
+        return new Envelope(stanza, null, 1, origin.sequenceId(), origin.sequenceNumber())
+                .acceptedIf(!(origin instanceof Envelope buffered) || buffered.mayBeAcknowledged());
     }
 
     @Override

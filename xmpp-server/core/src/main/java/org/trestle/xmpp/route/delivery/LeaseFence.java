@@ -25,8 +25,11 @@ import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 
 /**
- * Keeps the stanzas of a replaced instance from their recipients. A node that was cut off together with that instance resends
+ * Keeps the cluster from accepting further stanzas of a replaced instance. A node that was cut off together with that instance resends
  * them when it returns. The session that holds a lease is its term, and every routed stanza names its sender's session.
+ *
+ * <p>A stanza that {@linkplain Envelope#mayBeAcknowledged was accepted} before passes, however long it has waited. It precedes the stanzas of
+ * the successor, which claims the owed ones first. Presence is an exception, because the server withdraws it with the lease.
  *
  * <p>A successor starts only when all reachable nodes have applied its lease, so the fence precedes its first stanza. A program
  * that has closed its stream is not fenced, because all its stanzas were acknowledged before its lease ended. An instance of a pool is fenced as soon as its lease
@@ -38,7 +41,7 @@ public final class LeaseFence implements AutoCloseable {
     /** A lease lists only its last few holders, and a crash loop would displace them within seconds. */
     private static final int MAX_SESSIONS = 4096;
 
-    private record Replaced(String address, Lease.Instance instance, AtomicInteger unloggedStanzas) {}
+    private record Replaced(String address, boolean isInPool, Lease.Instance instance, AtomicInteger unloggedStanzas) {}
 
     private final Map<String, Replaced> bySession = new ConcurrentHashMap<>();
     private final Queue<String> oldestFirst = new ConcurrentLinkedQueue<>();
@@ -60,7 +63,11 @@ public final class LeaseFence implements AutoCloseable {
                 .forEach(ending -> {
                     if (bySession.putIfAbsent(
                                     ending.session(),
-                                    new Replaced(LeaseAddress.jidOf(address), ending.instance(), new AtomicInteger()))
+                                    new Replaced(
+                                            LeaseAddress.jidOf(address),
+                                            LeaseAddress.isInPool(address),
+                                            ending.instance(),
+                                            new AtomicInteger()))
                             == null) {
                         oldestFirst.add(ending.session());
                     }
@@ -76,7 +83,9 @@ public final class LeaseFence implements AutoCloseable {
             return false;
         }
         Replaced sender = bySession.get(envelope.sequence().sender());
-        if (sender == null || isDelayedChat(envelope)) {
+        if (sender == null
+                || isDelayedChat(envelope)
+                || (envelope.mayBeAcknowledged() && !isObsolete(envelope.stanza(), sender))) {
             return false;
         }
         // The server withdraws the session's presence under that session's ID. The presence tracker knows when that is
@@ -87,6 +96,12 @@ public final class LeaseFence implements AutoCloseable {
             return false;
         }
         return count(sender);
+    }
+
+    /** In a pool, the next owner of a call does not queue behind the former one, whose unavailable presence could undo its own. */
+    private static boolean isObsolete(Stanza stanza, Replaced sender) {
+        return stanza instanceof Presence presence
+                && (sender.isInPool ? presence.isAvailability() : presence.type() == Presence.Type.AVAILABLE);
     }
 
     /** Does the same for a stanza to another server. It no longer names its session, so the time of its sending decides. */

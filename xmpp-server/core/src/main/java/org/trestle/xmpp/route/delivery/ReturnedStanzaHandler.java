@@ -151,7 +151,8 @@ public final class ReturnedStanzaHandler {
             // not detect a duplicate.
             return;
         }
-        Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
+        Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number())
+                .acceptedIf(routed.mayBeAcknowledged() || returnedFrame.acknowledged());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
             delivery.endpointEnded(session.session(), routed.recipient(), rerouted);
         }
@@ -161,11 +162,12 @@ public final class ReturnedStanzaHandler {
     private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         boolean copy = routed.recipient() == RecipientSelectionMode.EACH;
         Envelope rerouted = new Envelope(
-                UndeliveredStanzaPolicy.withDelayStamp(message, returnedFrame.at()),
-                null,
-                1,
-                routed.session(),
-                routed.number());
+                        UndeliveredStanzaPolicy.withDelayStamp(message, returnedFrame.at()),
+                        null,
+                        1,
+                        routed.session(),
+                        routed.number())
+                .acceptedIf(routed.mayBeAcknowledged());
         Binding currentSession = currentSession(to, routed.endpoint());
         if (currentSession != null && routed.recipient() != RecipientSelectionMode.ADDRESS) {
             if (!delivery.deliverTo(currentSession, routed.recipient(), rerouted)) {

@@ -47,7 +47,7 @@ final class FrameTest {
         Message message = new Message(Message.Type.CHAT, TO, FROM, null, null, Payload.EMPTY);
         for (Priority sender : List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED)) {
             Frame.RoutedStanza sent = new Frame.RoutedStanza(
-                    RecipientSelectionMode.ADDRESS, 0, null, "", number, message, sender, number < 0);
+                    RecipientSelectionMode.ADDRESS, 0, null, "", number, message, sender, number < 0, number > 0);
             ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, sent);
             try {
                 assertEquals(sent, FrameCodec.decode(frame.duplicate()));
