@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.ReplicatedClusterFixture.enabled;
 import static org.trestle.server.TestCluster.await;
 
+import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -178,13 +182,16 @@ final class CustodyTest extends SmallMemoryCluster {
     @Test
     void theNodeOfAFormerInstanceDeliversOnlyWhatItHasAcknowledged() throws Exception {
         Peer former = owe(Sender.CONNECTOR, "acknowledged");
-        cluster.node(1).answers.remove(UPDATES);
+        var handler = cluster.node(1).answers.remove(UPDATES);
         send(former, GATEWAY, "unacknowledged");
         requestSequence(former);
         passMillis(500);
 
         endLease();
         track(cluster.node(2).connector("cb2", "successor", false));
+
+        cluster.node(1).answers.put(UPDATES, handler);
+        passMillis(500);
 
         expectOnlyAtGateway("acknowledged");
     }
@@ -404,6 +411,63 @@ final class CustodyTest extends SmallMemoryCluster {
             healthy.expectMessage("y".repeat(20_000));
             assertNull(each.next());
         }
+    }
+
+    /** The healthy recipient's event loop waits until the whole burst is queued. */
+    @ParameterizedTest
+    @CsvSource({
+        "CLIENT_WITHOUT_RESUMPTION, false",
+        "CLIENT_WITHOUT_RESUMPTION, true",
+        "CONNECTOR, false",
+        "CONNECTOR, true"
+    })
+    void twoFullQueuesLeaveRoomForABurstToAHealthyRecipient(Sender kind, boolean isForClient) throws Exception {
+        await(cluster.node(0).callBridges.addSecret("cb4", Secret.of("secret-of-cb4")));
+        cluster.settle();
+        List<Peer> slow = List.of(
+                gateway.blockWrites(), track(cluster.node(2).component("cb4")).blockWrites());
+        Peer sender = connect(kind, 0);
+        Peer filler = kind == Sender.CONNECTOR ? sender : track(cluster.node(0).component("cb2"));
+        for (Peer each : List.of(sender, filler)) {
+            for (int i = 0; i < 50; i++) {
+                each.chat(slow.get(i % 2).jid, "x".repeat(100_000));
+                cluster.settle();
+            }
+            assertTrue(each.drained() > 0, "the bound is exceeded");
+        }
+        passMillis(1_000);
+        EventLoop otherLoop = Stream.generate(cluster::loop)
+                .filter(each -> !each.equals(sender.loop))
+                .findFirst()
+                .orElseThrow();
+        Peer healthy = track(
+                isForClient
+                        ? Peer.bind(cluster.node(0), otherLoop, BareJid.of("carol@" + TestCluster.DOMAIN), null)
+                        : Peer.attach(
+                                cluster.node(0),
+                                otherLoop,
+                                DomainJid.of("cb3." + TestCluster.DOMAIN),
+                                "secret-of-cb3"));
+        cluster.settle();
+
+        sender.on(() -> {
+            CompletableFuture<Void> queued = new CompletableFuture<>();
+            otherLoop.execute(queued::join);
+            try {
+                for (int i = 0; i < 7; i++) {
+                    sender.endpoint()
+                            .stanza(new Message(
+                                    Message.Type.CHAT, healthy.jid, null, null, null, Peer.body("y".repeat(20_000))));
+                }
+            } finally {
+                queued.complete(null);
+            }
+            return true;
+        });
+        cluster.settle();
+
+        assertNull(sender.next());
+        assertEquals(7, healthy.drained());
     }
 
     /** Together, the senders exceed the connection's queue before those of their own nodes. */

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.endpoint;
 
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,8 +47,13 @@ public final class CongestionTracker {
      */
     public @Nullable RoutingCharge reserve(Stanza stanza, @Nullable StanzaSource source, Priority sender) {
         int size = stanza.footprint();
-        RoutingCharge charge = context.memory()
-                .tryAcquireRouting(stanza, source, sender, inFlightBytes.getAndAdd(size), MAX_IN_FLIGHT_BYTES);
+        long queuedBytes = inFlightBytes.getAndAdd(size);
+        RoutingCharge charge =
+                context.memory().tryAcquireRouting(stanza, source, sender, queuedBytes, MAX_IN_FLIGHT_BYTES);
+        if (charge == null) {
+            // The stanza waits only for an event loop, and not for its recipient.
+            charge = context.memory().tryAcquireBurst(stanza, sender, queuedBytes, MAX_IN_FLIGHT_BYTES, Duration.ZERO);
+        }
         if (charge == null) {
             inFlightBytes.addAndGet(-size);
             context.meters().queueFull();

@@ -10,21 +10,21 @@ import org.trestle.base.budget.Principal;
  *
  * @param shares null if another charge covers the stanza
  * @param payer null if the stanza counts against no principal's share
- * @param backlogBytes the total of the long queues, if it includes this stanza
+ * @param total the total of the long queues or of the bursts, if it includes this stanza
  */
 public record RoutingCharge(
         @Nullable BudgetShares shares,
         @Nullable Principal payer,
         int bytes,
-        @Nullable AtomicLong backlogBytes) {
+        @Nullable AtomicLong total) {
     public RoutingCharge(@Nullable BudgetShares shares, @Nullable Principal payer, int bytes) {
         this(shares, payer, bytes, null);
     }
 
     /** Returns the memory. Must be called once. Thread-safe. */
     public void release() {
-        if (backlogBytes != null) {
-            backlogBytes.addAndGet(-bytes);
+        if (total != null) {
+            total.addAndGet(-bytes);
         }
         if (shares == null) {
             return;

@@ -2,6 +2,7 @@ package org.trestle.xmpp.endpoint;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,6 +41,12 @@ public final class SessionMemoryBudgets {
     /** A long queue may hold this many times as much as is left for further ones. One alone gets three quarters of the budget. */
     private static final int BACKLOG_FACTOR = 7;
 
+    /** Bursts leave 1/N of the routing budget to single stanzas. */
+    private static final int BURST_RESERVE_DIVISOR = 32;
+
+    /** A recipient keeps up while nothing has waited for it this long. */
+    private static final Duration MAX_BURST_AGE = Duration.ofSeconds(1);
+
     private final ResourceBudget heap;
     private final ResourceBudget output;
     private final BudgetShares routing;
@@ -49,6 +56,9 @@ public final class SessionMemoryBudgets {
 
     /** The part of the routing budget that the long queues of slow or absent recipients hold. */
     private final AtomicLong backlogBytes = new AtomicLong();
+
+    /** The part of the routing budget that {@link #tryAcquireBurst} has admitted. */
+    private final AtomicLong burstBytes = new AtomicLong();
 
     private final JidPriorityClassifier priorities;
     private final BudgetShares replicas;
@@ -130,6 +140,31 @@ public final class SessionMemoryBudgets {
         }
         backlogBytes.addAndGet(charge.bytes());
         return new RoutingCharge(charge.shares(), charge.payer(), charge.bytes(), backlogBytes);
+    }
+
+    /**
+     * Admits a refused stanza to the room that the long queues must leave, if its recipient keeps up. Those queues use up their senders'
+     * shares, which must not cost other recipients a stanza. One queue gets at most half of that room, and an anonymous sender none.
+     *
+     * @param age how long the oldest stanza of the queue has waited
+     */
+    public @Nullable RoutingCharge tryAcquireBurst(
+            Stanza stanza, Priority sender, long queued, long maxQueued, Duration age) {
+        ResourceBudget budget = routing.budget();
+        long room = Math.min(
+                budget.limit() / BACKLOG_RESERVE_DIVISOR - burstBytes.get(),
+                budget.limit() - budget.limit() / BURST_RESERVE_DIVISOR - budget.used());
+        int bytes = stanza.footprint();
+        boolean areOthersLonger = backlogBytes.get() > 2 * queued;
+        if (sender == Priority.ANONYMOUS
+                || !areOthersLonger
+                || age.compareTo(MAX_BURST_AGE) >= 0
+                || queued + bytes > Math.min(room, maxQueued)) {
+            return null;
+        }
+        budget.acquire(bytes);
+        burstBytes.addAndGet(bytes);
+        return new RoutingCharge(routing, null, bytes, burstBytes);
     }
 
     /**

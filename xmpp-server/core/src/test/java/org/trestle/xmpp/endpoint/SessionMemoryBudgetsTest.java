@@ -1,10 +1,12 @@
 package org.trestle.xmpp.endpoint;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +63,31 @@ final class SessionMemoryBudgetsTest {
 
         assertNotNull(new Envelope(message, null, 0, "", 0).tryCharge(budgets, 0, Integer.MAX_VALUE));
         assertTrue(budgets.admitsPending(Principal.gateway(GATEWAY)));
+    }
+
+    @Test
+    void onlyARecipientThatKeepsUpGetsTheRoomThatLongQueuesLeave() {
+        Message message = message("nick@irc.trestle.test", "alice@trestle.test");
+        long limit = SessionLimits.DEFAULT.memory().routing();
+        assertEquals(0, burst(message, Priority.ACCOUNT, Duration.ZERO), "no queue is long");
+        fillQueue(message);
+
+        assertEquals(0, burst(message, Priority.ACCOUNT, Duration.ofSeconds(1)));
+        assertEquals(0, burst(message, Priority.ANONYMOUS, Duration.ZERO));
+        long total = burst(message, Priority.ACCOUNT, Duration.ZERO);
+        assertEquals(limit / 16.0, total, message.footprint());
+        for (int recipient = 0; recipient < 20; recipient++) {
+            total += burst(message, Priority.ACCOUNT, Duration.ZERO);
+        }
+        assertTrue(total <= limit / 8);
+    }
+
+    private long burst(Message message, Priority sender, Duration age) {
+        long bytes = 0;
+        while (budgets.tryAcquireBurst(message, sender, bytes, Long.MAX_VALUE, age) != null) {
+            bytes += message.footprint();
+        }
+        return bytes;
     }
 
     @ParameterizedTest

@@ -166,8 +166,11 @@ final class ComponentQueue {
     void add(Envelope envelope) {
         removeConfirmed();
         boolean awaitsOnlyReader = unsent.isEmpty() && !unconfirmed.isEmpty();
-        RoutingCharge charge = envelope.tryCharge(
-                services.memory, bytes, awaitsOnlyReader ? services.limits.maxExcessBytes() : MAX_BYTES);
+        long maxBytes = awaitsOnlyReader ? services.limits.maxExcessBytes() : MAX_BYTES;
+        RoutingCharge charge = envelope.tryCharge(services.memory, bytes, maxBytes);
+        if (charge == null) {
+            charge = services.memory.tryAcquireBurst(envelope.stanza(), envelope.priority(), bytes, maxBytes, age());
+        }
         if (charge != null) {
             bytes += charge.bytes();
             Envelope numbered = services.sequence.numbered(envelope);
@@ -430,13 +433,14 @@ final class ComponentQueue {
 
     Backlog backlog() {
         removeConfirmed();
+        long stanzas = (long) unconfirmed.size() + unsent.size();
+        return stanzas == 0 ? Backlog.NONE : new Backlog(stanzas, bytes, age());
+    }
+
+    /** Returns how long the oldest stanza has waited. */
+    private Duration age() {
         Entry oldest = unconfirmed.isEmpty() ? unsent.peek() : unconfirmed.peek();
-        return oldest == null
-                ? Backlog.NONE
-                : new Backlog(
-                        (long) unconfirmed.size() + unsent.size(),
-                        bytes,
-                        Duration.ofNanos(services.timers.nanos() - oldest.sinceNanos));
+        return oldest == null ? Duration.ZERO : Duration.ofNanos(services.timers.nanos() - oldest.sinceNanos);
     }
 
     /** Applies the timeouts, and returns whether the queue is empty and can be discarded. Called about once a second. */

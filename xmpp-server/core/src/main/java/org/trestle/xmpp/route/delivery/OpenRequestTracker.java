@@ -3,6 +3,7 @@ package org.trestle.xmpp.route.delivery;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.util.concurrent.FastThreadLocal;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -15,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Priority;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -70,7 +72,15 @@ public final class OpenRequestTracker {
         }
     }
 
+    /** The records of one requester for one responder, and since when there have always been some. */
+    private record Load(long bytes, long sinceNanos) {
+        Load plus(long more) {
+            return new Load(bytes + more, sinceNanos);
+        }
+    }
+
     private final Cluster cluster;
+    private final Timers timers;
     private final ConnectorLeases leases;
     private final SessionMemoryBudgets memory;
     private final StanzaBouncer bounces;
@@ -83,6 +93,7 @@ public final class OpenRequestTracker {
         this.cluster = dependencies.cluster();
         this.leases = dependencies.delivery().leases();
         this.memory = dependencies.memory();
+        this.timers = dependencies.timers();
         this.bounces = bounces;
         cluster.rpc().register(ANSWERED_SUBJECT, request -> {
             String[] audienceAndKey = new String(request, UTF_8).split(" ", 2);
@@ -245,7 +256,7 @@ public final class OpenRequestTracker {
         private final Object lock = new Object();
         private final Map<String, Entry> entries = new LinkedHashMap<>();
         private final IdentityHashMap<Stanza, String> queuedKeys = new IdentityHashMap<>(2);
-        private final Map<String, Long> bytesByResponder = new HashMap<>(2);
+        private final Map<String, Load> loadByResponder = new HashMap<>(2);
 
         /** The session, or the component's connection that has sent the last request. */
         private volatile Endpoint endpoint;
@@ -262,23 +273,35 @@ public final class OpenRequestTracker {
                     Iq.of(Iq.Type.GET, request.sent().from(), request.sent().to(), key + text);
             synchronized (lock) {
                 remove(key);
-                long bytes = bytesByResponder.getOrDefault(request.address(), 0L);
-                RoutingCharge charge = memory.admitsBacklog(bytes + measure.footprint(), false)
-                        ? memory.tryAcquireQueued(measure, endpoint, priority, bytes, MAX_BYTES_PER_RESPONDER)
-                        : null;
+                Load load = loadByResponder.getOrDefault(request.address(), new Load(0, timers.nanos()));
+                RoutingCharge charge = tryCharge(measure, priority, load);
                 if (charge == null) {
                     return false;
                 }
                 Entry entry = new Entry(request, charge);
                 entry.queued = queued;
                 entries.put(key, entry);
-                bytesByResponder.put(request.address(), bytes + charge.bytes());
+                loadByResponder.put(request.address(), load.plus(charge.bytes()));
                 if (queued != null) {
                     queuedKeys.put(queued, key);
                 }
                 replicate(key, text);
                 return true;
             }
+        }
+
+        private @Nullable RoutingCharge tryCharge(Iq measure, Priority priority, Load load) {
+            RoutingCharge charge = memory.admitsBacklog(load.bytes + measure.footprint(), false)
+                    ? memory.tryAcquireQueued(measure, endpoint, priority, load.bytes, MAX_BYTES_PER_RESPONDER)
+                    : null;
+            return charge != null
+                    ? charge
+                    : memory.tryAcquireBurst(
+                            measure,
+                            priority,
+                            load.bytes,
+                            MAX_BYTES_PER_RESPONDER,
+                            Duration.ofNanos(timers.nanos() - load.sinceNanos));
         }
 
         void markQueued(Iq request) {
@@ -324,8 +347,9 @@ public final class OpenRequestTracker {
                 if (entry != null) {
                     queuedKeys.remove(entry.queued);
                     long released = entry.charge.bytes();
-                    bytesByResponder.computeIfPresent(
-                            entry.request.address(), (same, bytes) -> bytes == released ? null : bytes - released);
+                    loadByResponder.computeIfPresent(
+                            entry.request.address(),
+                            (same, load) -> load.bytes == released ? null : load.plus(-released));
                     entry.charge.release();
                     replicate(key, null);
                 }
@@ -346,7 +370,7 @@ public final class OpenRequestTracker {
                 entries.values().forEach(entry -> entry.charge.release());
                 entries.clear();
                 queuedKeys.clear();
-                bytesByResponder.clear();
+                loadByResponder.clear();
             }
         }
 
