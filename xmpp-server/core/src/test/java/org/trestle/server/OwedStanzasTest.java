@@ -44,8 +44,8 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     @ValueSource(booleans = {false, true})
     void theyStayChargedToTheirAccount(boolean losesNode) throws Exception {
         bridge.breakConnection();
-        owe(40, "x".repeat(25_000)).closeStream();
-        owe(40, "x".repeat(25_000)).closeStream();
+        owe("a", 40, "x".repeat(25_000)).closeStream();
+        owe("b", 40, "x".repeat(25_000)).closeStream();
         if (losesNode) {
             loseFirstNode();
         }
@@ -77,7 +77,7 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     @Test
     void aNodeThatRegainsItsQuorumStillDeliversThem() throws Exception {
         bridge.breakConnection();
-        owe(1, "owed").closeStream();
+        owe("a", 1, "owed").closeStream();
         cluster.node(0).serve(false);
         cluster.timers.advance(Duration.ofMillis(200));
 
@@ -91,7 +91,7 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     @Test
     void theStandbyKeepsThemForAsLongAsTheyWait() throws Exception {
         bridge.blockWrites();
-        owe(1, "owed").closeStream();
+        owe("a", 1, "owed").closeStream();
 
         passSeconds(70);
         loseFirstNode();
@@ -103,7 +103,7 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     @Test
     void theStandbyDropsThemAfterTheirDeliveryEvenIfItMissesTheDeletion() throws Exception {
         bridge.breakConnection();
-        owe(1, "owed").closeStream();
+        owe("a", 1, "owed").closeStream();
         cluster.node(0).dropsFrames = FrameType::isReplication;
 
         reconnectBridge().expectMessage("owed");
@@ -118,7 +118,7 @@ final class OwedStanzasTest extends SmallMemoryCluster {
 
     private void assertDiscarded(Course course, Revocation revocation) throws Exception {
         bridge.breakConnection();
-        Peer alice = owe(1, "owed");
+        Peer alice = owe("a", 1, "owed");
         if (course != Course.REVOKED && course != Course.LOST_AND_REVOKED) {
             alice.closeStream();
         }
@@ -140,8 +140,8 @@ final class OwedStanzasTest extends SmallMemoryCluster {
     }
 
     /** Sends messages from a new session on the first node, and resumes that session. */
-    private Peer owe(int count, String body) throws Exception {
-        Peer alice = cluster.node(0).client("alice", "a");
+    private Peer owe(String resource, int count, String body) throws Exception {
+        Peer alice = cluster.node(0).client("alice", resource);
         String id = ReplicatedClusterFixture.enabled(alice);
         for (int i = 0; i < count; i++) {
             alice.chat(BRIDGE, body);
