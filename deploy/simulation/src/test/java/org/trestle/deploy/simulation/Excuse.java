@@ -18,7 +18,7 @@ enum Excuse {
     NEW_SESSION_REPEAT,
     /** The recipient logged in again, and the last node with a copy of a direct stanza failed. */
     NEW_SESSION_LOSS,
-    /** The sender logged in again while its stanza was in flight. */
+    /** The sender logged in again while its unacknowledged stanza was in flight. */
     NEW_SESSION_OF_SENDER,
     /** A stanza went to a session that had not enabled resumption yet, and its connection broke. */
     NO_RESUMPTION_LOSS,
@@ -27,6 +27,8 @@ enum Excuse {
     /** A stanza arrived, and its sender got an error which says that the outcome is unknown. */
     UNKNOWN_OUTCOME,
 
+    /** A gateway's full queue returned a stanza with an unknown outcome, and another connection or copy delivered it. */
+    UNKNOWN_OUTCOME_BEYOND_BOUND,
     /** A stanza was returned because a commit failed or timed out. */
     FAILED_COMMIT,
     /** A direct stanza and one in the log swapped places while the recipient moved or logged in, or a node with a copy was out. */

@@ -210,6 +210,11 @@ final class Guarantee {
         if (concerned.isEmpty()) {
             return null;
         }
+        if (finding.rule().equals(FALSE_REFUSAL)
+                && isBeyondBound(last)
+                && last.argument(2).contains(UNKNOWN_OUTCOME)) {
+            return Excuse.UNKNOWN_OUTCOME_BEYOND_BOUND;
+        }
         Stanza stanza = concerned.get(0);
         Excuse excuse = switch (finding.rule()) {
             case LOSS -> forLoss(stanza);
@@ -358,7 +363,7 @@ final class Guarantee {
             return Excuse.PLAIN_COMPONENT_ORDER;
         }
         if (incidents.loginsAfter(late.sender, late.micros()).anyMatch(login -> login.line() < arrival.line())
-                && !areOwedByOneSession(late, early)) {
+                && !acknowledgements.containsKey(late.number)) {
             return Excuse.NEW_SESSION_OF_SENDER;
         }
         if (arrival.type() == EventType.GETS_LATE && incidents.logsInAround(late.recipient, late.micros())) {
@@ -389,15 +394,6 @@ final class Guarantee {
         return when(
                 late.recipient.equals(Workload.REMOTE_USER) && hasCopyInDoubleFailure(late),
                 Excuse.DOUBLE_FAILURE_REPEAT);
-    }
-
-    /** The end of a session does not excuse a change of order among its acknowledged stanzas for a slow recipient. */
-    private boolean areOwedByOneSession(Stanza late, Stanza early) {
-        HistoryEvent acknowledgement = acknowledgements.get(early.number);
-        return slow != null
-                && late.recipient.equals(slow.recipient().name())
-                && acknowledgement != null
-                && !isBetween(late.sender, EventType.BINDS, late.send, acknowledgement);
     }
 
     private @Nullable Excuse forBounce(Stanza stanza, String error) {

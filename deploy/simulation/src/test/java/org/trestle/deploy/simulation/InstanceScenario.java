@@ -14,6 +14,7 @@ import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.loader.Patches;
 import org.trestle.deploy.simulation.runtime.SimLoop;
 import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.deploy.simulation.workload.AbsentGatewayWorkload;
 import org.trestle.deploy.simulation.workload.ConnectorHost;
 import org.trestle.deploy.simulation.workload.History;
 import org.trestle.deploy.simulation.workload.InstanceWorkload;
@@ -29,6 +30,9 @@ final class InstanceScenario {
     private static final int HANG_MILLIS = 20_000;
     private static final int HANDOVER_MILLIS = 1_000;
     private static final int RECOVERY_MILLIS = 90_000;
+
+    /** A healthy cluster has acknowledged a connector's stanza after this time, even if its recipient is absent. */
+    private static final Duration ACKNOWLEDGEMENT_TIME = Duration.ofSeconds(1);
 
     /** A node lets no standby take over in its first 15 s of service. */
     private static final Duration CALM = Duration.ofSeconds(16);
@@ -47,6 +51,8 @@ final class InstanceScenario {
         PROGRAM_HANG,
         PROGRAM_EXIT,
         SWITCH_OVER,
+        /** The operator switches while the active instance's acknowledged messages wait for a gateway. A node may fail afterwards. */
+        SWITCH_WITH_WAITING_STANZAS,
         /** All kinds of fault overlap, so that only the safety and the recovery are checked. */
         OVERLAPPING_FAULTS
     }
@@ -73,6 +79,9 @@ final class InstanceScenario {
     private final Faults faults;
     private final InstanceWorkload workload;
     private final boolean isComponent;
+
+    /** Null until an episode needs it. */
+    private @Nullable AbsentGatewayWorkload gatewayTraffic;
 
     private InstanceScenario(World world, List<String> injected) {
         this.world = world;
@@ -179,7 +188,43 @@ final class InstanceScenario {
                 switchTo(standby);
                 awaitTakeover(standby, HANDOVER_MILLIS + retryMillis, seen);
             }
+            case SWITCH_WITH_WAITING_STANZAS ->
+                switchWithWaitingStanzas(active, standby, HANDOVER_MILLIS + retryMillis);
             case OVERLAPPING_FAULTS -> overlapFaults();
+        }
+    }
+
+    private void switchWithWaitingStanzas(ConnectorHost active, ConnectorHost standby, int takeoverMillis) {
+        if (gatewayTraffic == null) {
+            gatewayTraffic = new AbsentGatewayWorkload(world, cluster, workload.instances());
+        }
+        AbsentGatewayWorkload traffic = gatewayTraffic;
+        await(
+                "the gateway is connected",
+                RECOVERY_MILLIS,
+                () -> traffic.gateway().term() != null);
+        ConnectorHost.Term former = active.term();
+        long begin = world.nanos();
+        traffic.gateway().cutOffFrom(cluster.nodes());
+        traffic.start();
+        world.timers().advance(world.between(1_500, 6_000));
+        long acknowledged = world.nanos() - ACKNOWLEDGEMENT_TIME.toNanos();
+        int seen = workload.presence().size();
+        switchTo(standby);
+        awaitTakeover(standby, takeoverMillis, seen);
+        world.timers().advance(world.between(300, 2_000));
+        if (world.chance(50)) {
+            faults.beginSingleFault();
+            world.timers().advance(world.between(0, 4_000));
+        }
+        traffic.stop();
+        traffic.gateway().cutOffFrom(List.of());
+        if (!world.timers()
+                .advanceUntil(
+                        () -> traffic.undelivered(former, begin, acknowledged).isEmpty(),
+                        Duration.ofMillis(RECOVERY_MILLIS))) {
+            world.fail("NoLossRule: the gateway lacks the messages " + traffic.undelivered(former, begin, acknowledged)
+                    + " of " + former);
         }
     }
 

@@ -35,7 +35,7 @@ class InstanceSimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"NO_LEASE", "NO_LEASE_FENCE", "NO_LEASE_ERRORS"})
+    @EnumSource(names = {"NO_LEASE", "NO_LEASE_FENCE", "LEASE_FENCES_ACKNOWLEDGED", "NO_LEASE_ERRORS"})
     void aPlantedBugIsFound(Defect defect) {
         assertTrue(LongStream.rangeClosed(1, SEEDS)
                 .anyMatch(seed -> simulator.run(seed, defect.name(), null).problems().stream()

@@ -80,6 +80,7 @@ class SimulationCampaignTest {
                 "NO_REBIND_GUARD",
                 "NO_LEASE",
                 "NO_LEASE_FENCE",
+                "LEASE_FENCES_ACKNOWLEDGED",
                 "NO_LEASE_ERRORS",
                 "POOL_.*",
                 "STANDBY_NOT_CHECKED",
@@ -131,6 +132,7 @@ class SimulationCampaignTest {
                     QUEUE_ACKNOWLEDGES_WAITING,
                     OWED_NOT_REPLICATED,
                     OWED_NOT_CLAIMED,
+                    OWED_NOT_CLAIMED_AT_LOGIN,
                     OWED_NOT_ROUTED -> Theme.SLOW_RECIPIENT;
             case NO_CONNECTOR_FILTER,
                     ROOM_STANZAS_NOT_RESENT,

@@ -52,6 +52,8 @@ public enum Defect {
     OWED_NOT_REPLICATED("NoLossRule|OrderingRule"),
     /** A sender continues on another node without copies of its owed stanzas. */
     OWED_NOT_CLAIMED("OrderingRule"),
+    /** A new login does not queue behind the owed stanzas of the previous one. */
+    OWED_NOT_CLAIMED_AT_LOGIN("OrderingRule"),
     /** The stanzas of an ended session leave their component's queue. */
     OWED_DISCARDED_AT_END("NoLossRule: .* from dave.* to bridge "),
     /** A standby does not take over the owed stanzas of a lost node. */
@@ -138,6 +140,8 @@ public enum Defect {
     NO_LEASE("OneActiveInstanceRule"),
     /** The stanzas of a replaced instance are delivered. Only that scenario finds this too. */
     NO_LEASE_FENCE("SuccessionRule"),
+    /** The acknowledged stanzas of a replaced instance are discarded. Only that scenario finds this too. */
+    LEASE_FENCES_ACKNOWLEDGED("NoLossRule"),
     /** The requests that a replaced instance has not answered get no error. Only that scenario finds this too. */
     NO_LEASE_ERRORS("AnsweredRequestRule"),
     /** Of two nodes that place a call at once, both succeed. Only the scenario with a pool finds this, and the others with this prefix. */
