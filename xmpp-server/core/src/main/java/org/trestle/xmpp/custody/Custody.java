@@ -285,14 +285,14 @@ public final class Custody implements ClusterSessionDirectory.Listener {
 
     /**
      * Queues copies of all owed stanzas with this endpoint's address on its event loop. The endpoint's own stanzas must wait for the result,
-     * which completes on that loop.
+     * which completes on that loop with whether there were any.
      */
-    public CompletionStage<?> claim(Endpoint sender) {
+    public CompletionStage<Boolean> claim(Endpoint sender) {
         Claim claim = new Claim(cluster, timers, sender.address());
         long index;
         synchronized (lock) {
             if (isClosed || !cluster.serving()) {
-                return CompletableFuture.completedFuture(null);
+                return CompletableFuture.completedFuture(false);
             }
             claims.computeIfAbsent(sender.address(), first -> new LinkedHashSet<>(2))
                     .add(claim);
@@ -300,10 +300,10 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             index = lossIndex;
         }
         claim.start(index);
-        return claim.result().thenAcceptAsync(stanzas -> onClaimed(claim, sender, stanzas), sender::runLater);
+        return claim.result().thenApplyAsync(stanzas -> onClaimed(claim, sender, stanzas), sender::runLater);
     }
 
-    private void onClaimed(Claim claim, Endpoint sender, List<OwedStanza> stanzas) {
+    private boolean onClaimed(Claim claim, Endpoint sender, List<OwedStanza> stanzas) {
         List<Copy> copies;
         synchronized (lock) {
             copies = copy(stanzas);
@@ -312,6 +312,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
             isIdle = tickets.isEmpty() && claims.isEmpty();
         }
         route(copies, sender.loop(), owner -> sourceAfterClaim(owner, sender));
+        return !stanzas.isEmpty();
     }
 
     /** The stanzas of an earlier session or instance with the same address are not the claimant's own. */

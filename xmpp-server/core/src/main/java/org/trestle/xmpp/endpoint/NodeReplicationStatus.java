@@ -42,9 +42,9 @@ public interface NodeReplicationStatus {
 
     /**
      * Queues the acknowledged stanzas with the endpoint's address that still wait for a recipient on any node. Must be called on the
-     * endpoint's event loop, on which the stage completes.
+     * endpoint's event loop, on which the stage completes with whether there were any.
      */
-    CompletionStage<?> claimOwedStanzas(Endpoint endpoint);
+    CompletionStage<Boolean> claimOwedStanzas(Endpoint endpoint);
 
     /** Called on an endpoint's event loop when it closes, so that the next one with its address can claim its acknowledged stanzas. */
     void onClosed(Endpoint endpoint);

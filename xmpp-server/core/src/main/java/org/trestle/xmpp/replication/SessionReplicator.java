@@ -537,10 +537,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     }
 
     @Override
-    public CompletionStage<?> claimOwedStanzas(Endpoint endpoint) {
+    public CompletionStage<Boolean> claimOwedStanzas(Endpoint endpoint) {
         return supportsFailover() || custody.owes(endpoint.address())
                 ? custody.claim(endpoint)
-                : CompletableFuture.completedFuture(null);
+                : CompletableFuture.completedFuture(false);
     }
 
     /** A single node acknowledges at once. Its stanzas need custody only when their sender may return on another event loop. */

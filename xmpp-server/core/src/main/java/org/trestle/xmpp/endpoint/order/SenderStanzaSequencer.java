@@ -296,13 +296,17 @@ public final class SenderStanzaSequencer {
         logAddressees = null;
     }
 
-    /** Makes all stanzas wait until a stage has completed, which queues earlier ones of the same sender. */
-    public void awaitFirst(CompletionStage<?> queued) {
-        if (!queued.toCompletableFuture().isDone()) {
+    /** Makes all stanzas wait until a stage has completed. Its result tells whether it has queued earlier ones of the same sender. */
+    public void awaitFirst(CompletionStage<Boolean> hasQueued) {
+        CompletableFuture<Boolean> result =
+                hasQueued.exceptionally(unknown -> true).toCompletableFuture();
+        if (!result.isDone()) {
             unfinishedClaims++;
-            after(queued, () -> {
+            after(result, () -> {
                 unfinishedClaims--;
-                busKeys.add(null);
+                if (result.getNow(true)) {
+                    busKeys.add(null);
+                }
             });
         }
     }
