@@ -14,7 +14,7 @@ import org.trestle.deploy.simulation.workload.Workload;
 /** Answers what has happened to the nodes and sessions of one run. */
 final class Incidents {
     /** How long the cluster may take to replicate a session again after an outage or a move, as the manual promises. */
-    private static final long REPLICATION_MICROS = 1_000_000;
+    static final long REPLICATION_MICROS = 1_000_000;
 
     private final List<HistoryEvent> events;
     private final SimCluster cluster;

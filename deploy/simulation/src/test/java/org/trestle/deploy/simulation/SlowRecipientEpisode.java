@@ -258,11 +258,19 @@ final class SlowRecipientEpisode {
     /** A session that waits on a standby has no replica, so a fault of that node would be the second one of a failover. */
     private void fail(SimNode node) {
         waiter.await("the sleeping session is adopted", () -> !node.toString().equals(slow.waitingOn()), List::of);
+        waiter.await("the adopted session has a replica", () -> !kind.isAsleep() || !hasJustAdopted(node), List::of);
         if (slow.waitingOn() != null || world.chance(50)) {
             faults.beginSingleFault(node, world.any(LOSSES_OF_NODE));
         } else {
             boolean isOfSite = cluster.layout().hasSites() && world.chance(40);
             faults.beginSingleFault(node, world.any(isOfSite ? Kind.OF_SITE : Kind.WITHOUT_SITES));
         }
+    }
+
+    private boolean hasJustAdopted(SimNode node) {
+        long sinceMicros = world.nanos() / 1_000 - Incidents.REPLICATION_MICROS;
+        return cluster.moves().stream()
+                .anyMatch(
+                        move -> move.wasWaiting() && move.to().equals(node.toString()) && move.micros() > sinceMicros);
     }
 }

@@ -166,7 +166,7 @@ public final class Patches {
             defect(Defect.NO_CUSTODY, "Custody", "isDue", none -> false),
             defect(Defect.NO_EARLY_ADOPTION, "FailoverBuffer", "adoptIfWaiting", NOTHING),
             defect(Defect.OWED_NOT_REPLICATED, "CustodyReplicator", "put", NOTHING),
-            defect(Defect.OWED_NOT_CLAIMED, "Custody", "claim", COMPLETED),
+            defect(Defect.OWED_NOT_CLAIMED, "Custody", "claim", sender -> CompletableFuture.completedFuture(false)),
             defect(
                     Defect.OWED_DISCARDED_AT_END,
                     "ClientSession",
