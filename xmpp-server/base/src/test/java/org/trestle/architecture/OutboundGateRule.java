@@ -46,7 +46,8 @@ final class OutboundGateRule {
             // A backup has no address of a database, and large archives can be restored only into one.
             "store.postgres.PostgresDatabase",
             // They open no connection: they select a route, open a file, or serve the client of S3ClientFactory.
-            "operations.diagnostics.alarms.notify.EhloName|store.sqlite\\..*|store.blob.AbortableTlsSocketFactory");
+            "operations.diagnostics.alarms.notify.EhloName|runtime.process.OpenLibraries",
+            "store.sqlite\\..*|store.blob.AbortableTlsSocketFactory");
 
     static final ArchRule RULE = noClasses()
             .that()
