@@ -83,7 +83,7 @@
                 <data>
                   <src>${project.build.directory}/trestle</src>
                   <type>directory</type>
-                  <excludes>bin/**,share/**,lib/prepare,lib/*.jsa*,lib/node.aot*,conf/trestle.conf</excludes>
+                  <excludes>bin/**,share/**,lib/prepare,lib/prepare.failure,lib/*.jsa*,lib/node.aot*,conf/trestle.conf</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/lib/trestle</prefix>

@@ -88,6 +88,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>src/dist/lib/prepare-service</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/lib/edge-init</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>

@@ -11,6 +11,7 @@
       <excludes>
         <exclude>bin/**</exclude>
         <exclude>lib/prepare</exclude>
+        <exclude>lib/prepare.failure</exclude>
         <exclude>lib/*.jsa*</exclude>
         <exclude>lib/node.aot*</exclude>
       </excludes>

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.deploy.support.Shell;
 
 /** Checks the arguments that the {@code trestle} launcher passes to Java, using a stub that prints them. */
 final class LauncherArgumentsTest {
@@ -132,9 +134,31 @@ final class LauncherArgumentsTest {
         assertFalse(javaArguments("run").contains(cache));
         assertTrue(javaArguments("run").get(0).contains("trestle prepare"));
 
-        Files.writeString(lib.resolve("core.jar"), "classes");
+        javaArguments("prepare");
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
         assertTrue(Collections.disjoint(javaArguments("run"), List.of(cache, compactHeaders)));
+    }
+
+    /** Java ignores a cache after each of these changes, without a message. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "echo JAVA_RUNTIME_VERSION=17.0.1+2 >>java/release",
+                "touch -d 2001-01-01 java/lib/server/libjvm.so",
+                "touch java/lib/server/classes.jsa",
+                "touch -d 2001-01-01 lib/core.jar"
+            })
+    void anotherBuildOfTheSameVersionNeedsANewCache(String change) throws Exception {
+        Shell.run("env", "-C", home.toString(), "sh", "-ec", """
+                mkdir -p lib java/lib/server
+                touch lib/core.jar lib/classes.jsa java/lib/server/libjvm.so
+                echo 'echo "$4" >"$1/lib/classes.jsa.origin"' >lib/prepare""");
+        javaArguments("prepare");
+        assertFalse(javaArguments("run").get(0).contains("trestle prepare"));
+
+        Shell.run("env", "-C", home.toString(), "sh", "-ec", change);
+
+        assertTrue(javaArguments("run").get(0).contains("trestle prepare"));
     }
 
     @ParameterizedTest

@@ -2,6 +2,7 @@ package org.trestle.deploy.install;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -173,18 +174,14 @@ final class PackageIT {
     }
 
     @Test
-    void aMaskedUnitStaysMaskedAndAnUpgradeRunsNoTraining() throws Exception {
-        Files.copy(ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling(".")), machine.resolve("trestle.deb"));
-        assumeTrue(boot(), "systemd cannot boot in a container on this host");
+    void aMaskedUnitStaysMaskedAndNothingIsPrepared() throws Exception {
+        bootWithPackage();
         runInside("systemctl", "mask", "trestle");
         runInside("dpkg", "-i", "/trestle.deb");
-        Path cache = Files.createFile(machine.resolve("usr/lib/trestle/lib/node.aot"));
 
-        String output = runInside("dpkg", "-i", "/trestle.deb");
+        assertContains("trestle.service is masked", runInside("dpkg", "-i", "/trestle.deb"));
 
-        assertTrue(output.contains("trestle.service is masked") && output.contains("\"trestle prepare\""), output);
-        assertFalse(Files.exists(cache.resolveSibling("classes.jsa")), "no temporary node has run");
-        assertFalse(Files.exists(cache), "the outdated cache is removed, and no other is trained");
+        assertNothingWasPrepared();
         assertFalse(Files.exists(machine.resolve("var/lib/trestle/cluster")), "no node has run");
         runInside(
                 "sh",
@@ -195,19 +192,36 @@ final class PackageIT {
         runInside("sh", "-c", "! systemctl is-active trestle");
     }
 
+    private void assertNothingWasPrepared() throws IOException, InterruptedException {
+        assertEquals("", shell("find /usr/lib/trestle/lib -name '*.jsa*'; journalctl --quiet --unit trestle-prepare"));
+    }
+
     @Test
-    void theCacheIsRenewedInTheBackgroundAfterAnUpgradeAndAfterAnUpdateOfJava() throws Exception {
+    void thePreparationObeysThePolicyReportsItsFailureAndIsRepeatedAtTheNextStart() throws Exception {
         bootWithPackage();
+        shell("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d");
         shell("dpkg -i /trestle.deb");
-        String release = "$(dirname $(readlink -f /usr/bin/java))/../release";
-        String updateJava = "sed -i 's/^JAVA_VERSION=\"[0-9.]*/&.1/' " + release
-                + " && dpkg-trigger --by-package=trestle" + " /usr/lib/jvm && dpkg --triggers-only --pending";
-        for (String change : List.of("dpkg -i /trestle.deb", updateJava)) {
-            shell(change);
-            shell("while systemctl --quiet is-active trestle-prepare; do sleep 1; done");
-            assertContains("is current", shell("trestle prepare --if-outdated | grep 'is current'"));
-            assertContains("Cluster: STANDALONE", shell("trestle status"));
-        }
+        assertNothingWasPrepared();
+
+        // The idle class would leave the preparation no time on a busy test host.
+        String dropIn = "/etc/systemd/system/trestle-prepare.service.d/test.conf";
+        String awaitEnd =
+                "while systemctl list-jobs | grep -q trestle || systemctl --quiet is-active trestle-prepare; do sleep 1; done";
+        shell("mkdir $(dirname " + dropIn
+                + "); printf '[Service]\\nCPUSchedulingPolicy=other\\nEnvironment=TMPDIR=/missing\\n' >" + dropIn);
+        shell("systemctl daemon-reload && systemctl start trestle; " + awaitEnd);
+        assertContains("its preparation has failed: mktemp", shell("trestle doctor || true"));
+
+        shell("sed -i /TMPDIR/d " + dropIn + " && systemctl daemon-reload && systemctl restart trestle; " + awaitEnd);
+        assertFalse(shell("trestle doctor || true").contains("preparation"));
+        String showOrigin = "cat /usr/lib/trestle/lib/classes.jsa.origin";
+        String origin = shell(showOrigin);
+
+        shell(SystemdMachines.UPDATE_JAVA + "; " + awaitEnd);
+        assertEquals(origin, shell(showOrigin), "the policy forbids the preparation");
+        shell("rm /usr/sbin/policy-rc.d; " + SystemdMachines.UPDATE_JAVA + "; " + awaitEnd);
+        assertNotEquals(origin, shell(showOrigin));
+        assertContains("is current", shell("trestle prepare --if-outdated"));
     }
 
     /** The layouts of docs/how-to/install.md. Each script moves the data of a stopped node. */

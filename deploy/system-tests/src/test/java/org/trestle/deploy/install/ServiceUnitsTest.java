@@ -37,10 +37,12 @@ final class ServiceUnitsTest {
 
     @ParameterizedTest
     @MethodSource("services")
-    void aServiceIsProtectedFromItsNeighbors(Path unit) throws IOException {
+    void aServiceIsProtectedFromItsNeighborsAndThePreparationYields(Path unit) throws IOException {
         String text = Files.readString(unit);
-        for (String setting :
-                List.of("Slice=trestle.slice", "CPUWeight=", "MemoryLow=", "OOMScoreAdjust=-", "Nice=-")) {
+        List<String> settings = unit.endsWith("trestle-prepare.service")
+                ? List.of("Slice=-.slice", "CPUWeight=1\n", "CPUSchedulingPolicy=idle", "OOMScoreAdjust=1000")
+                : List.of("Slice=trestle.slice", "CPUWeight=", "MemoryLow=", "OOMScoreAdjust=-", "Nice=-");
+        for (String setting : settings) {
             assertTrue(text.contains("\n" + setting), () -> unit + " lacks " + setting);
         }
     }

@@ -21,6 +21,13 @@ public final class SystemdMachines implements AutoCloseable {
     static final List<String> ENVIRONMENT =
             List.of("env", "-i", "-C", "/", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive");
 
+    /** Stands for an update of Java: it changes the build's name, makes jspawnhelper unusable, and runs the package's trigger. */
+    static final String UPDATE_JAVA = """
+            cd "$(dirname "$(readlink -f /usr/bin/java)")/.." &&
+            sed -i 's/^JAVA_RUNTIME_VERSION="[^"]*/&.1/' release &&
+            echo 'This helper refuses the processes of the former Java.' >lib/helper && mv lib/helper lib/jspawnhelper &&
+            dpkg-trigger --by-package=trestle /usr/lib/jvm && dpkg --triggers-only --pending""";
+
     private record Machine(Path root, SystemdContainer container) {}
 
     private final Namespaces network;
