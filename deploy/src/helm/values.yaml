@@ -97,7 +97,11 @@ serviceMonitor:
   # If empty, Prometheus trusts the nodes' certificate for the domain.
   tlsConfig: {}
 
-# The longest time for which a pod may drain, or hand over its data when the number of nodes is lowered.
+# "RollingUpdate" replaces the pods one at a time. With "OnDelete", a pod gets a change only when you delete it, so that you can
+# repair a pod that is down first, or wait for the relayed calls of each.
+updateStrategy: RollingUpdate
+
+# The longest time for which a pod may wait for its turn to stop, drain, or hand over its data when the number of nodes is lowered.
 terminationGracePeriodSeconds: 900
 
 # On OpenShift, which assigns the IDs, set runAsUser, runAsGroup and fsGroup to null.

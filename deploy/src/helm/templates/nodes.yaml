@@ -1,22 +1,5 @@
-{{- include "trestle.addDefaults" . -}}
-{{- if .Release.IsUpgrade }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
-{{- include "trestle.requireSupportedUpgrade" . }}
-{{- end }}
-{{- end -}}
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "trestle.labels" . | nindent 4 }}
-spec:
-  serviceName: {{ .Release.Name }}-nodes
-  replicas: {{ .Values.nodes }}
-  # Pods start in parallel, because the first one bootstraps a cluster only after it has reached the others.
-  podManagementPolicy: Parallel
-  selector:
-    matchLabels: {{- include "trestle.selector" . | nindent 6 }}
-  template:
+{{/* The pods. This is indented as in the StatefulSet below. */}}
+{{- define "trestle.podTemplate" }}
     metadata:
       labels: {{- merge (include "trestle.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
@@ -126,6 +109,47 @@ spec:
             sources:
               - configMap: {name: {{ .Release.Name }}}
               - secret: {name: {{ include "trestle.certificate" . }}}
+{{- end }}
+{{- include "trestle.addDefaults" . -}}
+{{- $pod := include "trestle.podTemplate" . -}}
+{{- $strategy := .Values.updateStrategy | default "RollingUpdate" -}}
+{{- if .Release.IsUpgrade }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- include "trestle.requireSupportedUpgrade" . }}
+{{- $isUnchanged := and (eq (dig "metadata" "annotations" "checksum/pod" "" .) (sha256sum $pod)) (eq .spec.updateStrategy.type $strategy) }}
+{{- if and (eq $strategy "RollingUpdate") (not $isUnchanged) }}
+{{- $pods := list }}
+{{- range until (int .spec.replicas) }}
+{{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $.Release.Name .)) }}
+{{- end }}
+{{- include "trestle.requireQuorumInRollout" (dict "release" $.Release "pods" $pods "hasDefaultStrategy" (not (dig "metadata" "annotations" "checksum/pod" "" .))) }}
+{{- end }}
+{{- end }}
+{{- end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "trestle.labels" . | nindent 4 }}
+  annotations:
+    # The next upgrade learns from this whether it replaces the pods.
+    checksum/pod: {{ sha256sum $pod | quote }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ .Values.nodes }}
+  # Pods start in parallel, because the first one bootstraps a cluster only after it has reached the others.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ $strategy }}
+    {{- if eq $strategy "RollingUpdate" }}
+    # With a partition, a pod that the operator deletes during a rollout gets the new template.
+    rollingUpdate: {partition: 0}
+    {{- else }}
+    rollingUpdate: null
+    {{- end }}
+  selector:
+    matchLabels: {{- include "trestle.selector" . | nindent 6 }}
+  template: {{- $pod }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -29,6 +29,18 @@ spec:
   ports:
     - {name: cluster, port: 5290}
 ---
+# The pods that serve and are not stopping. A pod that is stopping waits for its turn only while there are any.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-ready
+  labels: {{- include "trestle.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  selector: {{- include "trestle.selector" . | nindent 4 }}
+  ports:
+    - {name: cluster, port: 5290}
+---
 apiVersion: v1
 kind: Service
 metadata:

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.deploy.support.NpmTool;
 import org.trestle.deploy.support.Shell;
 
@@ -205,6 +207,44 @@ final class ChartTest {
                 folder.resolve("chart/templates/installed.yaml"),
                 "{{- include \"trestle.requireSupportedUpgrade\" (.Files.Get \"installed\" | fromYaml) }}");
         render(LEAST);
+    }
+
+    /** A pod is ready (+), not ready (-), stopping (x) or missing (?). */
+    @ParameterizedTest
+    @CsvSource({
+        "+++,",
+        "++-,",
+        "---,",
+        "++,",
+        "-++++,",
+        "+++--,",
+        "-++, calls-0",
+        "+?+, calls-1",
+        "x++, calls-0",
+        "-+-++, calls-0 calls-2"
+    })
+    void refusesARolloutThatWouldLoseTheQuorum(String pods, String toRepair) throws Exception {
+        String pod =
+                "{metadata: {%s}, status: {conditions: [{type: Initialized, status: 'True'}, {type: Ready, status: '%s'}]}}";
+        List<String> installed = Stream.of(pods.split(""))
+                .map(state -> state.equals("?")
+                        ? "{}"
+                        : pod.formatted(
+                                state.equals("x") ? "deletionTimestamp: now" : "",
+                                state.equals("-") ? "False" : "True"))
+                .toList();
+        Files.writeString(folder.resolve("chart/installed"), "pods: " + installed);
+        Files.writeString(
+                folder.resolve("chart/templates/installed.yaml"),
+                "{{- include \"trestle.requireQuorumInRollout\" (set (.Files.Get \"installed\" | fromYaml) \"release\" .Release) }}");
+
+        if (toRepair == null) {
+            assertTrue(render(LEAST).contains("type: RollingUpdate"));
+        } else {
+            String refusal =
+                    assertThrows(IOException.class, () -> render(LEAST)).getMessage();
+            assertTrue(refusal.contains("\"kubectl delete pod --namespace conferencing " + toRepair + "\""), refusal);
+        }
     }
 
     @Test

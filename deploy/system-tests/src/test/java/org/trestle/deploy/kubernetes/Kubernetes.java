@@ -17,7 +17,7 @@ import org.trestle.deploy.support.ProcessCluster;
 import org.trestle.deploy.support.Shell;
 
 /** A real one-node Kubernetes in namespaces of its own, which has the image of this build. */
-final class Kubernetes implements AutoCloseable {
+public final class Kubernetes implements AutoCloseable {
 
     /** The limit for anything that starts pods, which takes minutes on a host with two busy cores. */
     static final Duration TIMEOUT = Duration.ofMinutes(8);
@@ -43,7 +43,7 @@ final class Kubernetes implements AutoCloseable {
         }
     }
 
-    static String read(Path file) {
+    public static String read(Path file) {
         try {
             return Files.readString(file);
         } catch (IOException unreadable) {
@@ -52,7 +52,7 @@ final class Kubernetes implements AutoCloseable {
     }
 
     /** Returns the command line that runs a program in the network of Kubernetes. */
-    List<String> inside(String... command) {
+    public List<String> inside(String... command) {
         List<String> line = new ArrayList<>(List.of(
                 "nsenter",
                 "--target",
@@ -75,14 +75,14 @@ final class Kubernetes implements AutoCloseable {
     }
 
     /** Runs a program that must succeed, and returns its output. */
-    String run(String... command) {
+    public String run(String... command) {
         Shell.Result result = tryRun(command);
         assertEquals(0, result.exit(), () -> String.join(" ", command) + ": " + result.text() + describe());
         return result.text().strip();
     }
 
     /** Runs kubectl with arguments that contain no spaces. */
-    String kubectl(String arguments) {
+    public String kubectl(String arguments) {
         return run(("kubectl " + arguments).split(" "));
     }
 

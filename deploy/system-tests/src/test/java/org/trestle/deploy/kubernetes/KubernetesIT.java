@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,39 +46,16 @@ final class KubernetesIT {
     private final TestResources closing = new TestResources();
     private Path folder;
     private Kubernetes kubernetes;
-    private String chart;
-    private String image;
+    private ChartInstallation chart;
     private String service;
     private Process chat;
 
     @BeforeAll
     @Timeout(1200)
     void install(@TempDir Path temporary) throws Exception {
-        Programs.need("kube-apiserver", "kubelet", "kubectl", "helm", "etcd", "coredns", "containerd", "runc", "nft");
-        assumeTrue("root".equals(System.getProperty("user.name")), "skipped: Kubernetes needs root");
-        Path layout = Path.of("target/image");
-        assumeTrue(Files.exists(layout), "skipped: there is no image (mvn -Prelease)");
-        String version =
-                Files.readString(layout.resolve("index.json")).replaceAll("(?s).*ref.name\":\"([^\"]+)\".*", "$1");
-        chart = "target/trestle-chart-" + version + ".tar.gz";
-        image = "localhost/trestle:" + version;
         folder = temporary;
-        kubernetes = closing.add(new Kubernetes(Files.createDirectory(folder.resolve("state")), layout));
-        Files.writeString(
-                folder.resolve("values.yaml"), """
-    domain: %s
-    image: %s
-    cpu: 100m
-    memory: 512Mi
-    javaOptions: %s
-    # A user ID that the image does not know, as OpenShift assigns it.
-    podSecurityContext: {runAsUser: 1000680000, fsGroup: 1000680000}
-    # All pods share the cores of one host, which can pause them for seconds.
-    configuration: "trestle.cluster { election = 2 s, lease = 10 s, submit = 30 s }"
-    """.formatted(ProcessCluster.DOMAIN, image, NodeProcess.CHEAP_JAVA));
-
-        helm();
-        awaitMembers(3);
+        chart = new ChartInstallation(folder, closing);
+        kubernetes = chart.kubernetes();
         service = kubernetes.kubectl("get service calls -o jsonpath={.spec.clusterIP}");
         for (String user : List.of("alice", "bob")) {
             shell("echo secret | xmpp user add " + user + "@" + ProcessCluster.DOMAIN + " --password-file -");
@@ -106,21 +82,6 @@ final class KubernetesIT {
         return Kubernetes.read(folder.resolve("chat"));
     }
 
-    /** Installs or upgrades the chart. After "kubectl scale", Helm changes the replicas only if it may force that. */
-    private void helm(String... values) {
-        List<String> command = new ArrayList<>(List.of(
-                "helm",
-                "upgrade",
-                "--install",
-                "calls",
-                chart,
-                "--force-conflicts",
-                "--values",
-                folder.resolve("values.yaml").toString()));
-        Stream.of(values).forEach(value -> command.add("--set=" + value));
-        kubernetes.run(command.toArray(String[]::new));
-    }
-
     private String shell(String script) {
         return kubernetes.run("kubectl", "exec", "calls-0", "--", "sh", "-c", script);
     }
@@ -130,27 +91,15 @@ final class KubernetesIT {
                 .toArray(String[]::new));
     }
 
-    /** Waits until exactly this many pods exist, are ready and up to date, and are all the members. */
-    private void awaitMembers(int count) {
-        kubernetes.await(
-                "get statefulset calls -o jsonpath={.metadata.generation},{.status.observedGeneration},{.status.replicas},{.status.readyReplicas},{.status.updatedReplicas}",
-                "^(\\d+),\\1(," + count + "){3}$");
-        kubernetes.await("exec calls-0 -- xmpp cluster status", count + " of " + count + " up");
-    }
-
     private String memberId(String pod) {
         return kubernetes.kubectl("exec " + pod + " -- cat /var/lib/trestle/cluster/node.id");
-    }
-
-    private String uid(String pod) {
-        return kubernetes.kubectl("get pod " + pod + " -o jsonpath={.metadata.uid}");
     }
 
     private void awaitReplacement(String pod, String formerUid) {
         kubernetes.await(
                 "get pod " + pod + " -o jsonpath={.metadata.uid},{.status.containerStatuses[0].ready}",
                 "^(?!" + formerUid + ").*,true$");
-        awaitMembers(3);
+        chart.awaitMembers(3);
     }
 
     private void assertNothingIsLost() {
@@ -192,15 +141,15 @@ final class KubernetesIT {
     @Test
     @Order(3)
     void scalingDownHandsOverTheFilesAndLeavesNoDeadMember() {
-        helm("nodes=5");
-        awaitMembers(5);
+        chart.helm("nodes=5");
+        chart.awaitMembers(5);
         // A tool that does not prune leaves this Service of an earlier chart behind. A restarted pod must stay a
         // member.
         kubernetes.kubectl("create service clusterip calls-size-3 --tcp=9");
         String member = memberId("calls-4");
         kubernetes.kubectl("delete pod calls-4");
         kubernetes.await("get pod calls-4 -o jsonpath={.status.containerStatuses[0].ready}", "^true$");
-        awaitMembers(5);
+        chart.awaitMembers(5);
         assertEquals(member, memberId("calls-4"));
 
         // A quarter of these files have both of their copies on the pods that are about to go.
@@ -208,7 +157,7 @@ final class KubernetesIT {
                 .lines()
                 .toList());
 
-        helm("nodes=3");
+        chart.helm("nodes=3");
         kubernetes.await("get statefulset calls -o jsonpath={.status.replicas}", "^3$");
 
         assertTrue(shell("xmpp cluster status").contains("3 of 3 up"), "the members have left before their pods ended");
@@ -218,20 +167,20 @@ final class KubernetesIT {
     @Test
     @Order(4)
     void anOldVolumeJoinsAgainAndAPodThatCannotLeaveIsRemoved() {
-        helm("nodes=4");
-        awaitMembers(4);
+        chart.helm("nodes=4");
+        chart.awaitMembers(4);
 
         // The chart does not know of this change, so the pod ends without leaving, as it does on a host that fails.
         kubernetes.kubectl("scale statefulset calls --replicas=3");
         kubernetes.await("get statefulset calls -o jsonpath={.status.replicas}", "^3$");
         assertTrue(evict("calls-1").text().contains("disruption budget"));
-        helm("nodes=3");
-        awaitMembers(3);
+        chart.helm("nodes=3");
+        chart.awaitMembers(3);
 
-        helm("nodes=4");
-        awaitMembers(4);
-        helm("nodes=3");
-        awaitMembers(3);
+        chart.helm("nodes=4");
+        chart.awaitMembers(4);
+        chart.helm("nodes=3");
+        chart.awaitMembers(3);
         assertNothingIsLost();
     }
 
@@ -249,7 +198,7 @@ final class KubernetesIT {
     @Order(5)
     void onlyOnePodIsEvictedAtATime() {
         kubernetes.await("get pdb calls -o jsonpath={.status.disruptionsAllowed}", "^1$");
-        String former = uid("calls-1");
+        String former = chart.uid("calls-1");
 
         assertEquals(0, evict("calls-1").exit());
         assertTrue(evict("calls-2").text().contains("disruption budget"));
@@ -261,7 +210,7 @@ final class KubernetesIT {
     @Test
     @Order(6)
     void theFirstPodJoinsAgainAfterLosingItsVolume() {
-        String former = uid("calls-0");
+        String former = chart.uid("calls-0");
         String volume = kubernetes.kubectl("get pvc data-calls-0 -o jsonpath={.spec.volumeName}");
 
         kubernetes.kubectl("delete pvc/data-calls-0 pod/calls-0 --wait=false");
@@ -274,17 +223,44 @@ final class KubernetesIT {
     @Test
     @Order(7)
     void anUpgradeRestartsEveryPodAndAddsCallBridges() {
-        String former = uid("calls-0");
+        String former = chart.uid("calls-0");
 
-        helm("bridge.enabled=true");
+        chart.helm("bridge.enabled=true");
 
         awaitReplacement("calls-0", former);
         kubernetes.await("exec calls-0 -- trestle bridge status", "(?s)(bridge\\d.*){3}");
         assertNothingIsLost();
     }
 
+    /** A restart by kubectl bypasses the chart's check, as a rollback and a failure during a rollout do. */
     @Test
     @Order(8)
+    void aRolloutWaitsForAPodThatIsDownAndThatPodCanBeRepairedFirst() {
+        chart.losePod("calls-0");
+        kubernetes.await("exec calls-1 -- xmpp cluster status", "2 of 3 up");
+        String second = chart.uid("calls-1");
+        String third = chart.uid("calls-2");
+
+        kubernetes.kubectl("rollout restart statefulset/calls");
+        kubernetes.await("logs calls-2", "(?s)(this pod waits for its turn to stop.*){3}");
+        assertEquals(third, chart.uid("calls-2"));
+        kubernetes.kubectl("exec calls-1 -- xmpp cluster status --check");
+
+        chart.helm("bridge.enabled=true", "podAnnotations.repaired=yes", "updateStrategy=OnDelete");
+        kubernetes.kubectl("delete pod calls-0");
+        kubernetes.kubectl("uncordon host1");
+        kubernetes.await(
+                "get pod calls-2 -o jsonpath={.metadata.uid},{.status.containerStatuses[*].ready}",
+                "^(?!" + third + ").*,true true$");
+        assertEquals("yes", kubernetes.kubectl("get pod calls-0 -o jsonpath={.metadata.annotations.repaired}"));
+        assertEquals(second, chart.uid("calls-1"));
+
+        chart.helm("bridge.enabled=true", "podAnnotations.repaired=yes");
+        awaitReplacement("calls-1", second);
+    }
+
+    @Test
+    @Order(9)
     void theSidecarExampleConnectsAComponent() throws Exception {
         String secret = shell("xmpp callbridge add cb1 --json").replaceAll("(?s).*\"secret\":\"([^\"]+)\".*", "$1");
         Path configuration = folder.resolve("connector.conf");
@@ -294,7 +270,7 @@ final class KubernetesIT {
         Path manifest = Files.writeString(
                 folder.resolve("sidecar.yaml"),
                 Files.readString(Path.of("src/helm/examples/connector-sidecar.yaml"))
-                        .replace("REGISTRY/trestle:TAG", image)
+                        .replace("REGISTRY/trestle:TAG", chart.image())
                         .replace("YOUR-BRIDGE", "localhost/pause:1"));
 
         kubernetes.kubectl("apply -f " + manifest);
@@ -308,7 +284,7 @@ final class KubernetesIT {
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void theUsersHaveKeptTheirSessionsAndMessages() throws Exception {
         Files.createFile(folder.resolve("stop"));
 

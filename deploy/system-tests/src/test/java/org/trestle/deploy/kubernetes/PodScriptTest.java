@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.deploy.support.Shell;
 
 /** Runs the chart's script as pod 3 of five, with shell functions in place of the DNS and the commands. */
@@ -19,7 +21,11 @@ final class PodScriptTest {
     private static final String STUBS = """
             sleep() { [ "$1" != 60 ]; }
             wait() { command wait; expired=yes; }
-            trestle() { echo "trestle $*"; [ "$1" != config ] || ! grep wrong trestle.conf; }
+            trestle() {
+              echo "trestle $*" | tee -a calls
+              [ "$1" != config ] || ! grep wrong trestle.conf || return
+              [ "$2" != restart-slot ] || ! { head -n 1 refusals | grep . && sed -i 1d refusals; } 2>/dev/null
+            }
             xmpp() { echo "xmpp $*: this node has left its cluster"; }
             """;
     private static final String PODS =
@@ -58,6 +64,30 @@ final class PodScriptTest {
     @Test
     void aPodLeavesAlthoughTheDnsHasCachedTheEarlierSize() throws Exception {
         assertTrue(leaves(PODS + "calls-last.*) if [ $expired ]; then echo 10.0.0.2; else echo 10.0.0.4; fi ;;"));
+    }
+
+    /** The node refuses the slot twice. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            another pod is down      | did not get the restart slot | calls-ready.*) echo 10.0.0.1 ;;                   | take take take drain take
+            the DNS is down too      | did not get the restart slot | kubernetes.*) return 2 ;;                         | take take take drain take
+            all pods stop            | did not get the restart slot | ''                                                | take drain take
+            all stop, with wildcards | did not get the restart slot | *) echo 192.0.2.1 ;;                              | take drain take
+            this pod is scaled away  | did not get the restart slot | calls-[lr]*) echo 10.0.0.2 ;;                     | take drain
+            this pod is broken       | no node is running           | calls-ready.*) echo 10.0.0.1 ;;                   | take drain take
+            """)
+    void aPodWaitsForItsTurnWhileThatProtectsOthers(String situation, String refusal, String dns, String steps)
+            throws Exception {
+        Files.writeString(folder.resolve("refusals"), (refusal + "\n").repeat(2));
+
+        run("stop", PODS + dns + " kubernetes.*) echo 10.96.0.1 ;;");
+
+        assertEquals(
+                steps,
+                Files.readString(folder.resolve("calls"))
+                        .replaceAll(".*(take|drain).*\n", "$1 ")
+                        .strip(),
+                situation);
     }
 
     @Test
