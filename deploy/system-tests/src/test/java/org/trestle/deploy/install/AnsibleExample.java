@@ -18,6 +18,7 @@ import org.trestle.deploy.support.Shell;
 /** A copy of the shipped Ansible example. Only its addresses are changed, and {@code nsenter} takes the place of SSH. */
 final class AnsibleExample {
     static final String DOMAIN = "example.com";
+    static final int TASK_FAILED = 2;
     static final Path SOURCE = Path.of("src/dist/conf/examples/ansible");
 
     private static final Pattern CHANGED = Pattern.compile("ok=\\d+ +changed=(\\d+)");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.deploy.install.AnsibleExample.TASK_FAILED;
 import static org.trestle.deploy.install.SystemdMachines.ALL;
 
 import java.nio.file.Files;
@@ -39,7 +40,6 @@ import org.trestle.testing.Repository;
 final class PlaybookIT {
     private static final String NEXT_VERSION = "99.0.0";
     private static final String SECOND_ADMIN = "eve { role = admin, password { file = \"secrets/admin\" } }";
-    private static final int TASK_FAILED = 2;
     private static final int HOST_UNREACHABLE = 4;
 
     private final TestResources closing = new TestResources();
@@ -73,7 +73,7 @@ final class PlaybookIT {
 
     @Test
     void deploysRepeatsUpgradesAndReplacesAMachineWithoutAnInterruption() throws Exception {
-        Path next = nextRelease();
+        Path next = NextRelease.of(debian, NEXT_VERSION, scratch);
         machines.run(2, "mount --mkdir --types tmpfs volume /var/lib/trestle");
         assertEquals(List.of(true, true, true), example.run(debian));
         traffic.start(machines, example, scratch.resolve("connector"));
@@ -367,24 +367,5 @@ final class PlaybookIT {
             outputs.add(output.get());
         }
         return outputs;
-    }
-
-    /** Returns this build's package with a higher version. */
-    private Path nextRelease() throws Exception {
-        Shell.run(
-                "env",
-                "-C",
-                scratch.toString(),
-                "sh",
-                "-ec",
-                """
-                dpkg-deb --raw-extract "$0" next
-                sed -i "s/^Version: .*/Version: $1/" next/DEBIAN/control
-                sed -i "s/^version=.*/version=$1/" next/usr/lib/trestle/lib/build.properties
-                dpkg-deb -Znone --build next next.deb
-                """,
-                debian.toAbsolutePath().toString(),
-                NEXT_VERSION);
-        return scratch.resolve("next.deb");
     }
 }
