@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.trestle.deploy.support.Programs;
 import org.trestle.deploy.support.Shell;
 import org.trestle.deploy.support.TestResources;
@@ -19,6 +20,11 @@ final class RootOverlay {
 
     /** Mounts the copy as the subdirectory {@code machine} of an empty directory, until {@code closing} is closed. */
     static Path mount(Path place, TestResources closing) throws IOException, InterruptedException {
+        return mount(place, closing, List.of());
+    }
+
+    /** Mounts a copy that also has the files of these results of {@link #toLayer}. */
+    static Path mount(Path place, TestResources closing, List<Path> added) throws IOException, InterruptedException {
         Shell.run("mount", "-t", "tmpfs", "tmpfs", place.toString());
         // A lazy unmount succeeds even if a process is left, so deleting the directory never descends into the copy.
         closing.add(() -> Shell.run("umount", "--lazy", place.toString()));
@@ -26,11 +32,17 @@ final class RootOverlay {
             Files.createDirectory(place.resolve(folder));
         }
         Path root = place.resolve("machine");
-        String layers =
-                "lowerdir=" + image() + ",upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
+        String layers = "lowerdir=" + added.stream().map(layer -> layer + ":").collect(Collectors.joining()) + image()
+                + ",upperdir=" + place.resolve("new") + ",workdir=" + place.resolve("work");
         Shell.run("mount", "-t", "overlay", "overlay", "-o", layers, root.toString());
         closing.add(() -> Shell.run("umount", "--lazy", root.toString()));
         return root;
+    }
+
+    /** Unmounts a copy, and returns the directory with its changes. */
+    static Path toLayer(Path root) throws IOException, InterruptedException {
+        Shell.run("umount", root.toString());
+        return root.resolveSibling("new");
     }
 
     /** Returns the directory of the system. The first call on a host downloads and builds it. */

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,11 +66,24 @@ final class SystemdContainer implements AutoCloseable {
 
     /** Returns the command prefix that runs a command in the container. */
     List<String> wrapper() {
+        return init().map(
+                        first -> List.of("nsenter", "--target", Long.toString(first.pid()), "--all", "--root", "--wd"))
+                .orElse(List.of("false"));
+    }
+
+    private Optional<ProcessHandle> init() {
         return machine.descendants()
                 .filter(each -> each.info().command().orElse("").endsWith("/systemd"))
-                .findFirst()
-                .map(first -> List.of("nsenter", "--target", Long.toString(first.pid()), "--all", "--root", "--wd"))
-                .orElse(List.of("false"));
+                .findFirst();
+    }
+
+    /** Ends all processes of the container at once, without a shutdown. */
+    void cutPower() {
+        init().ifPresent(ProcessHandle::destroyForcibly);
+    }
+
+    void awaitEnd() throws InterruptedException {
+        assertTrue(machine.waitFor(60, TimeUnit.SECONDS), this::output);
     }
 
     private boolean isUp() {
@@ -97,6 +111,6 @@ final class SystemdContainer implements AutoCloseable {
     @Override
     public void close() throws InterruptedException {
         machine.destroy();
-        assertTrue(machine.waitFor(60, TimeUnit.SECONDS), this::output);
+        awaitEnd();
     }
 }

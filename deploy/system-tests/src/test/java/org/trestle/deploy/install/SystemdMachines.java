@@ -32,10 +32,17 @@ public final class SystemdMachines implements AutoCloseable {
 
     private final Namespaces network;
     private final Path scratch;
+    private final List<Path> images;
     private final Map<Integer, Machine> machines = new HashMap<>();
     private final Map<Integer, TestResources> resources = new HashMap<>();
 
     public SystemdMachines(Namespaces network, Path scratch) {
+        this(network, scratch, List.of());
+    }
+
+    /** @param images results of {@link #toImage}, whose files every new machine has */
+    public SystemdMachines(Namespaces network, Path scratch, List<Path> images) {
+        this.images = images;
         this.network = network;
         this.scratch = scratch;
     }
@@ -60,16 +67,48 @@ public final class SystemdMachines implements AutoCloseable {
     }
 
     /** Boots an empty machine, with the name and address that belong to this number. */
-    void boot(int node) throws IOException, InterruptedException {
+    public void boot(int node) throws IOException, InterruptedException {
         String name = "node" + node;
         TestResources closing = new TestResources();
         resources.put(node, closing);
-        Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing);
+        Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing, images);
         Files.writeString(root.resolve("etc/hostname"), name + "\n");
         Files.writeString(root.resolve("etc/hosts"), "127.0.0.1 localhost\n127.0.1.1 " + name + "\n");
-        SystemdContainer container = SystemdContainer.boot(root, scratch.resolve(name + ".log"), network.path(node));
+        boot(node, root);
+    }
+
+    private void boot(int node, Path root) throws IOException {
+        SystemdContainer container =
+                SystemdContainer.boot(root, scratch.resolve("node" + node + ".log"), network.path(node));
         assumeTrue(container != null, "systemd does not start in a container here");
-        machines.put(node, new Machine(root, closing.add(container)));
+        machines.put(node, new Machine(root, resources.get(node).add(container)));
+    }
+
+    /** Ends all processes of these machines without a shutdown. Their disks keep every write, even if it was not flushed. */
+    public void powerOff(int... nodes) throws InterruptedException {
+        for (int node : nodes) {
+            machines.get(node).container().cutPower();
+        }
+        for (int node : nodes) {
+            machines.get(node).container().awaitEnd();
+        }
+    }
+
+    /** Boots a machine again from its disk. As after the first boot, no service starts by itself. */
+    public void powerOn(int node) throws IOException {
+        boot(node, root(node));
+    }
+
+    /** Shuts a machine down, and returns its changes as an image for other machines. It lasts until this object is closed. */
+    public Path toImage(int node) throws IOException, InterruptedException {
+        Machine machine = machines.remove(node);
+        machine.container().close();
+        Files.writeString(machine.root().resolve("etc/machine-id"), "");
+        return RootOverlay.toLayer(machine.root());
+    }
+
+    public Path root(int node) {
+        return machines.get(node).root();
     }
 
     /** Copies a file into the machine's root directory. */
@@ -100,7 +139,7 @@ public final class SystemdMachines implements AutoCloseable {
         return result.text();
     }
 
-    Shell.Result tryRun(int node, String command) throws IOException, InterruptedException {
+    public Shell.Result tryRun(int node, String command) throws IOException, InterruptedException {
         List<String> words = shell(node);
         words.add(command);
         return Shell.tryRun(words.toArray(String[]::new));

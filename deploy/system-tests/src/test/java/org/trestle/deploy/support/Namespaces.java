@@ -7,15 +7,18 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Simulates three hosts with one network namespace per node. All are attached to one bridge by links that can be
+ * Simulates three or more hosts with one network namespace per node. All are attached to one bridge by links that can be
  * disconnected.
  */
 public final class Namespaces implements AutoCloseable {
     private final String tag;
     private final int net;
+    private final Set<Integer> nodes = new TreeSet<>();
 
     private Namespaces(String tag, int net) {
         this.tag = tag;
@@ -127,18 +130,25 @@ public final class Namespaces implements AutoCloseable {
         Shell.run("ip", "address", "add", address(254) + "/24", "dev", tag + "br");
         Shell.run("ip", "link", "set", tag + "br", "up");
         for (int node = 1; node <= 3; node++) {
-            String namespace = tag + "-" + node;
-            Shell.run("ip", "netns", "add", namespace);
-            Shell.run(
-                    "ip", "link", "add", tag + "v" + node, "type", "veth", "peer", "name", "eth0", "netns", namespace);
-            Shell.run("ip", "link", "set", tag + "v" + node, "master", tag + "br", "up");
-            Shell.run("ip", "-n", namespace, "address", "add", address(node) + "/24", "dev", "eth0");
-            Shell.run("ip", "-n", namespace, "link", "set", "eth0", "up");
-            Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
+            add(node);
         }
         if (!reachable(3)) {
             throw new IOException("the bridge between the namespaces forwards no packets");
         }
+    }
+
+    /** Adds a host, unless it exists. */
+    public void add(int node) throws IOException, InterruptedException {
+        if (!nodes.add(node)) {
+            return;
+        }
+        String namespace = tag + "-" + node;
+        Shell.run("ip", "netns", "add", namespace);
+        Shell.run("ip", "link", "add", tag + "v" + node, "type", "veth", "peer", "name", "eth0", "netns", namespace);
+        Shell.run("ip", "link", "set", tag + "v" + node, "master", tag + "br", "up");
+        Shell.run("ip", "-n", namespace, "address", "add", address(node) + "/24", "dev", "eth0");
+        Shell.run("ip", "-n", namespace, "link", "set", "eth0", "up");
+        Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
     }
 
     /** Returns whether the host is reachable. A refused connection means that it is; a timeout means that it is not. */
@@ -156,7 +166,7 @@ public final class Namespaces implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            for (int node = 1; node <= 3; node++) {
+            for (int node : nodes) {
                 Shell.tryRun("ip", "link", "delete", tag + "v" + node);
                 Shell.tryRun("ip", "netns", "delete", tag + "-" + node);
             }

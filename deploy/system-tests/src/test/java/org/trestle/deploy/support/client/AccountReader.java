@@ -35,6 +35,10 @@ public final class AccountReader implements AutoCloseable {
 
     /** Sends an IQ, and returns everything up to the end of its result. An empty {@code to} addresses the account. */
     public String ask(String type, String to, String payload) throws IOException {
+        return ask(client, type, to, payload);
+    }
+
+    private static String ask(RawClient client, String type, String to, String payload) throws IOException {
         client.write("<iq type='" + type + "' id='stored'" + (to.isEmpty() ? "" : " to='" + to + "'") + ">" + payload
                 + "</iq>");
         String answer = client.await("(?s)^.*?<iq [^>]*id='stored'[^>]*?(/>|>.*?</iq>)");
@@ -44,10 +48,16 @@ public final class AccountReader implements AutoCloseable {
 
     /** Returns the ID, the time and the body of each message in the archive of the account or of a room. */
     public List<String> archive(String room) throws IOException {
+        return archive(client, room);
+    }
+
+    /** Reads an archive through a client that has logged in. */
+    public static List<String> archive(RawClient client, String room) throws IOException {
         List<String> messages = new ArrayList<>();
         String after = "";
         while (true) {
             String page = ask(
+                    client,
                     "set",
                     room,
                     "<query xmlns='urn:xmpp:mam:2'><set xmlns='http://jabber.org/protocol/rsm'><max>250</max>" + after
