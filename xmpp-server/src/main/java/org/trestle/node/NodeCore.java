@@ -137,7 +137,7 @@ final class NodeCore {
         identities = new TlsIdentityArgumentLoader(pkiFiles, CertificateValidator.of(config));
         store = new StoreCommands(
                 cluster, runtime.store, FileCopies.of(hooks.parts()).damagedCopies()::getAsInt);
-        ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files);
+        ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files, optionsCheck);
         backups = new BackupCreator(
                 cluster,
                 new ClusterQuery(cluster),

@@ -137,6 +137,7 @@ import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
+import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.FakeNodeRpc;
 import org.trestle.operations.sessions.LoginJournal;
@@ -156,6 +157,7 @@ import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.operations.xmpp.XmppCapability;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
@@ -270,7 +272,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         new FakeReachability(clusterOf(second), config(data), settings()::domainNames);
         others.put(SELF, questions);
         outside = new FakeReachability(cluster(), config(data), settings()::domainNames);
-        nodeFiles = new NodeSettingsAndKeyFiles(config(data), new NodeConfig.Tls(null, null, null), files);
+        nodeFiles = new NodeSettingsAndKeyFiles(
+                config(data), new NodeConfig.Tls(null, null, null), files, defaultOptions(data));
         snapshots(second);
         snapshots = snapshots(questions);
         new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), clusterOf(second));
@@ -777,5 +780,13 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 certificate == null ? "self.key" : certificate.key(),
                 certificate == null ? "self.crt" : certificate.certificate(),
                 certificate == null ? null : certificate.bundle());
+    }
+
+    private OptionsCheck defaultOptions(Path data) {
+        try {
+            return new OptionsCheck(cluster(), data, null, ConfigFile.read(null), false);
+        } catch (ConfigurationException impossible) {
+            throw new AssertionError(impossible);
+        }
     }
 }

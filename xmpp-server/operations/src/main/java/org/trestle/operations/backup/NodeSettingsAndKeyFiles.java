@@ -11,7 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.operations.options.OptionsCheck;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.pki.PkiDirectory.Role;
 import org.trestle.runtime.pki.PkiException;
@@ -26,11 +28,13 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class NodeSettingsAndKeyFiles {
     static final String SETTINGS = "node.state";
 
+    private static final String OPTIONS = "shared-options";
     private static final String SELF_SIGNED = "tls";
 
     private final NodeConfig config;
     private final NodeConfig.Tls relay;
     private final PkiDirectory area;
+    private final OptionsCheck options;
 
     /** The service and origin of a certificate. The constant's name is the prefix of its file names in the backup. */
     enum Source {
@@ -46,7 +50,8 @@ public final class NodeSettingsAndKeyFiles {
     }
 
     /** @param relay the relay's certificate files from the configuration */
-    public NodeSettingsAndKeyFiles(NodeConfig config, NodeConfig.Tls relay, PkiDirectory area) {
+    public NodeSettingsAndKeyFiles(NodeConfig config, NodeConfig.Tls relay, PkiDirectory area, OptionsCheck options) {
+        this.options = options;
         this.config = config;
         this.relay = relay;
         this.area = area;
@@ -73,10 +78,20 @@ public final class NodeSettingsAndKeyFiles {
         return area;
     }
 
+    /** Warns if this node lacks options that a member of the backup had. Earlier releases have saved none. */
+    void compareOptions(ConsoleRequest request, BackupManifest.Member former) {
+        Map<String, byte[]> files = former.files();
+        byte[] saved = files == null ? null : files.get(OPTIONS);
+        if (saved != null) {
+            options.warnAfterRestore(request, former.name(), saved);
+        }
+    }
+
     /** Reads all files. It blocks. */
     Map<String, byte[]> readAll(LocalNodeSettings state) throws IOException, PkiException {
         Map<String, byte[]> files = new LinkedHashMap<>();
         files.put(SETTINGS, state.text().getBytes(StandardCharsets.UTF_8));
+        files.put(OPTIONS, options.save());
         if (!add(files, Source.XMPP_INSTALLED, state.certificate())
                 && !add(files, Source.XMPP_CONFIGURED, config.tls())) {
             selfSigned(files, config.data());

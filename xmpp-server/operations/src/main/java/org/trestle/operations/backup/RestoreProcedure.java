@@ -172,7 +172,7 @@ final class RestoreProcedure {
         if (contents.clustered() && !cluster.status().clustered()) {
             Await.membership(membership.initialize(request::progress));
         }
-        lines.addAll(restoreLocalFiles(restorer, former));
+        lines.addAll(restoreLocalFiles(request, contents, restorer, former));
         lines.addAll(describeContacts());
         List<String> commands = commands(request, contents, former);
         record(file, Stage.DONE);
@@ -193,7 +193,7 @@ final class RestoreProcedure {
                             + ", so it is not isolated. Stop its nodes," + " or repeat the command without " + TRIAL);
         }
         List<String> missing = sections.restoreOnJoin(file);
-        lines.addAll(restoreLocalFiles(restorer, former));
+        lines.addAll(restoreLocalFiles(request, file.summary().contents(), restorer, former));
         if (progress.isTrial()) {
             lines.add(OutboundGate.REFUSAL);
         }
@@ -277,13 +277,21 @@ final class RestoreProcedure {
         progress.recordRestore(new Progress(file.summary().contents().id(), stage, clock.instant()));
     }
 
-    private List<String> restoreLocalFiles(NodeFilesRestorer restorer, BackupManifest.Member former)
+    private List<String> restoreLocalFiles(
+            ConsoleRequest request, BackupManifest contents, NodeFilesRestorer restorer, BackupManifest.Member former)
             throws ConsoleException {
         List<String> lines = Stream.concat(
                         Stream.of("it has the certificate and the settings of " + former.name() + " from the backup"),
                         restorer.restore(former).stream())
                 .toList();
         progress.recordLocalFiles(cluster.self());
+        if (!progress.isTrial()) {
+            // The options are shared, so another member can stand in for one that did not respond.
+            Stream.concat(Stream.of(former), contents.members().stream())
+                    .filter(member -> member.files() != null)
+                    .findFirst()
+                    .ifPresent(member -> own.compareOptions(request, member));
+        }
         return lines;
     }
 

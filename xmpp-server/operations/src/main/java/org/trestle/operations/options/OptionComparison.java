@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.trestle.operations.options.SharedOption.Source;
 import org.trestle.runtime.config.OptionScope;
@@ -26,15 +27,21 @@ final class OptionComparison {
      * @param reports by the names of the nodes. Of two values with equal support, that of the earlier node is proposed
      */
     static List<DiagnosticFinding> findings(Map<String, OptionReport> reports) {
+        return findings(reports, node -> true);
+    }
+
+    /** Returns the warnings for only some of the nodes. */
+    static List<DiagnosticFinding> findings(Map<String, OptionReport> reports, Predicate<String> nodes) {
         Map<String, List<NodeValue>> byOption = new LinkedHashMap<>();
         reports.forEach((node, report) -> report.shared()
                 .forEach(option -> byOption.computeIfAbsent(option.name(), first -> new ArrayList<>())
                         .add(new NodeValue(node, option))));
         List<NodeValue> proposed =
                 byOption.values().stream().map(OptionComparison::proposed).toList();
-        List<DiagnosticFinding> findings = new ArrayList<>();
-        reports.forEach((node, report) -> findings.addAll(findings(node, report, proposed)));
-        return findings;
+        return reports.entrySet().stream()
+                .filter(each -> nodes.test(each.getKey()))
+                .flatMap(each -> findings(each.getKey(), each.getValue(), proposed).stream())
+                .toList();
     }
 
     /**

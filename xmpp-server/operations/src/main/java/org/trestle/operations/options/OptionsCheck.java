@@ -42,6 +42,7 @@ public final class OptionsCheck implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(OptionsCheck.class);
     private static final String SUBJECT = "options";
     private static final String ALLOW_NEW = "trestle.cluster.allow-new";
+    private static final String THIS_NODE = "this node";
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_QUEUED_TASKS = 32;
 
@@ -91,22 +92,22 @@ public final class OptionsCheck implements Subsystem {
     }
 
     private CompletableFuture<OptionReport> ownReport() {
-        return BoundedExecutors.supply(thread, () -> {
-            Options current = running;
-            String problem = "";
-            try {
-                current = ConfigFile.read(file);
-            } catch (ConfigurationException invalid) {
-                problem = String.valueOf(invalid.getMessage());
-            }
-            return new OptionReport(
-                    file == null ? "" : file.toAbsolutePath().toString(),
-                    problem,
-                    running.changedIn(current).stream()
-                            .filter(this::needsRestart)
-                            .toList(),
-                    SharedOption.allOf(current, isWitness));
-        });
+        return BoundedExecutors.supply(thread, this::readReport);
+    }
+
+    private OptionReport readReport() {
+        Options current = running;
+        String problem = "";
+        try {
+            current = ConfigFile.read(file);
+        } catch (ConfigurationException invalid) {
+            problem = String.valueOf(invalid.getMessage());
+        }
+        return new OptionReport(
+                file == null ? "" : file.toAbsolutePath().toString(),
+                problem,
+                running.changedIn(current).stream().filter(this::needsRestart).toList(),
+                SharedOption.allOf(current, isWitness));
     }
 
     /** @param silent the members that are up, but have sent no report */
@@ -182,7 +183,27 @@ public final class OptionsCheck implements Subsystem {
 
     /** Shows the findings to the operator who has just joined this node to a cluster. Blocks. */
     public void warnAfterJoin(ConsoleRequest request) {
-        findings().forEach(finding -> finding.text().lines().forEach(request::progress));
+        warn(request, findings());
+    }
+
+    /** Returns this node's shared options for a backup, without secrets. Blocks. */
+    public byte[] save() {
+        List<SharedOption> configured = readReport().shared().stream()
+                .filter(option -> option.source() != SharedOption.Source.DEFAULT)
+                .toList();
+        return new OptionReport("", "", List.of(), configured).encode();
+    }
+
+    /** Shows what this node lacks of the options that a former member has {@linkplain #save saved}. Blocks. */
+    public void warnAfterRestore(ConsoleRequest request, String former, byte[] saved) {
+        Map<String, OptionReport> reports = new LinkedHashMap<>();
+        reports.put("the former " + former, OptionReport.decode(saved));
+        reports.put(THIS_NODE, readReport());
+        warn(request, OptionComparison.findings(reports, THIS_NODE::equals));
+    }
+
+    private static void warn(ConsoleRequest request, List<DiagnosticFinding> findings) {
+        findings.forEach(finding -> finding.text().lines().forEach(request::progress));
     }
 
     @Override
