@@ -16,10 +16,14 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 
 /** A netty channel on a {@link SimSocket}. A write completes when the socket's send buffer has taken it. */
 public final class SimChannel extends AbstractChannel implements SimSocket.Reader {
+    private static final List<String> FENCING_CAUSES =
+            List.of("has lost quorum", "declared this node lost", "the disk of this node has stalled");
+
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
     private static final byte[] END = new byte[0];
 
@@ -138,13 +142,18 @@ public final class SimChannel extends AbstractChannel implements SimSocket.Reade
                     return;
                 }
                 byte[] bytes = ByteBufUtil.getBytes((ByteBuf) next);
-                String text = new String(bytes, StandardCharsets.ISO_8859_1);
-                isFenced |= text.endsWith("</stream:stream>")
-                        && (text.contains("has lost quorum") || text.contains("declared this node lost"));
                 socket.write(bytes);
             }
             output.remove();
         }
+    }
+
+    /** The end of the stream may wait behind the backlog of a slow reader, but the node discards its input at once. */
+    @Override
+    protected Object filterOutboundMessage(Object message) {
+        String text = ((ByteBuf) message).toString(StandardCharsets.ISO_8859_1);
+        isFenced |= text.endsWith("</stream:stream>") && FENCING_CAUSES.stream().anyMatch(text::contains);
+        return message;
     }
 
     @Override
