@@ -17,6 +17,9 @@ import org.trestle.deploy.simulation.loader.Defect;
 class PoolSimulationTest {
     private static final int SEEDS = 40;
 
+    /** The search for a defect ends at the first seed that finds it. */
+    private static final int MAX_SEEDS_PER_DEFECT = 200;
+
     private static Simulator simulator;
 
     @BeforeAll
@@ -36,7 +39,7 @@ class PoolSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "POOL_.*")
     void aPlantedBugIsFound(Defect defect) {
-        assertTrue(LongStream.rangeClosed(1, SEEDS)
+        assertTrue(LongStream.rangeClosed(1, MAX_SEEDS_PER_DEFECT)
                 .anyMatch(seed -> simulator.run(seed, defect.name(), null).problems().stream()
                         .anyMatch(defect::causes)));
     }

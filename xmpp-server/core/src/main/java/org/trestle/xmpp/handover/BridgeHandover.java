@@ -299,6 +299,12 @@ public final class BridgeHandover implements AutoCloseable {
         return record != null && record.hasBegun();
     }
 
+    /** Returns a number that rises when the bridge confirms a user's join, even if the same commit records its departure. */
+    public long orderOf(Jid call, Jid user) {
+        Seat seat = records.findSeat(call, user);
+        return seat == null ? 0 : seat.order;
+    }
+
     /** Reports each call whose record has changed, on the thread that applies the log. */
     public ListenerRegistration onRecordChanged(Consumer<Jid> listener) {
         return records.onChanged(listener);

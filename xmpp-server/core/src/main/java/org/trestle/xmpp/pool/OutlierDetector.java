@@ -43,7 +43,9 @@ public final class OutlierDetector implements AutoCloseable {
 
     private static final int MAX_ATTEMPTS = 10_000;
 
-    private record Attempt(Jid call, Jid caller, CallKind kind, int idHash, String session, long startNanos) {}
+    /** @param order see {@link BridgeHandover#orderOf}, before the attempt */
+    private record Attempt(
+            Jid call, Jid caller, CallKind kind, int idHash, String session, long order, long startNanos) {}
 
     private final Pools pools;
     private final BridgeHandover handover;
@@ -66,7 +68,9 @@ public final class OutlierDetector implements AutoCloseable {
     /** An acceptance that has arrived at another node shows in the record. A refusal comes from the {@link RefusalForwarder}. */
     private void onRecordChanged(Jid call) {
         Attempt attempt = attempts.get(call);
-        if (attempt != null && handover.hasBegun(call) && attempts.remove(call, attempt)) {
+        if (attempt != null
+                && (handover.hasBegun(call) || handover.orderOf(call, attempt.caller) > attempt.order)
+                && attempts.remove(call, attempt)) {
             CallPlacement placement = pools.placements().find(call);
             if (placement != null && placement.session().equals(attempt.session)) {
                 pools.timers().after(Duration.ZERO, () -> onAnswered(attempt, true));
@@ -82,7 +86,8 @@ public final class OutlierDetector implements AutoCloseable {
         }
         CallKind kind = use == AddressUse.JOIN ? CallKind.JOIN : CallKind.JINGLE;
         long now = pools.timers().nanos();
-        Attempt attempt = new Attempt(call, caller, kind, Objects.hashCode(stanza.id()), session, now);
+        Attempt attempt = new Attempt(
+                call, caller, kind, Objects.hashCode(stanza.id()), session, handover.orderOf(call, caller), now);
         Predicate<Attempt> isOpen = known -> known.session.equals(session) && !isOlderThan(ANSWER_TIMEOUT, known);
         if (attempt.equals(attempts.merge(call, attempt, (known, next) -> isOpen.test(known) ? known : next))) {
             pools.timers().after(ANSWER_TIMEOUT, () -> {
