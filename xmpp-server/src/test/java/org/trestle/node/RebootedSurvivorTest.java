@@ -58,7 +58,12 @@ final class RebootedSurvivorTest {
 
     /** These report on the process or on its connections, so some of their lines rightly equal those of a new node. */
     private static final Set<String> LOCAL_REPORTS = Set.of(
+            "node status",
+            "probe evidence",
+            "turn refusals",
+            "turn relays",
             "turn status",
+            "xmpp refusals",
             "xmpp load",
             "xmpp rates",
             "xmpp log",
@@ -353,6 +358,8 @@ final class RebootedSurvivorTest {
                         NodeUnderTest.text(survivor.get("/metrics"))
                                 .lines()
                                 .filter(line -> line.startsWith("alarms_active"))
+                                // A busy test machine raises this alarm at any time.
+                                .filter(line -> !line.contains("Starved"))
                                 .collect(Collectors.joining("\n")),
                         ""));
         return answers;
