@@ -241,7 +241,13 @@ public final class HomeAssigner implements AutoCloseable {
     CompletionStage<?> retryElsewhere(CallPlacement placement, Jid caller) {
         Jid call = placement.call();
         AddressHome home = homes.find(call);
-        if (home == null || !home.hasFailedOn(placement.owner()) || !handover.isVacantFor(call, caller)) {
+        if (home == null || !home.hasFailedOn(placement.owner())) {
+            return null;
+        }
+        // An instance that lacks the room has got no join, so nobody can be waiting there.
+        if (rooms.needsRestoration(call, placement.session())
+                ? handover.hasBegun(call)
+                : !handover.isVacantFor(call, caller)) {
             return null;
         }
         List<PoolInstance> others = pools.instances(call.domain()).stream()
