@@ -292,7 +292,7 @@ final class CallSettings {
     }
 
     /**
-     * Returns the requests with which whoever owns an old copy of the room gives it to the present owner. The program refuses those
+     * Returns the requests with which the owner of an old copy of the room gives it to the present owner. The program refuses those
      * of the others. The first account is the creator, which is the only former owner that a record of release 1.5 shows.
      */
     private Stream<Request> ownerTransfers() {

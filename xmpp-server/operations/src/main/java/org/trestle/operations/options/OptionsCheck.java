@@ -113,7 +113,7 @@ public final class OptionsCheck implements Subsystem {
     /** @param silent the members that are up, but have sent no report */
     private record Reports(Map<String, OptionReport> byNode, List<String> silent) {}
 
-    /** Asks the members that are up. This node is last, so that a node that joins is told to follow the others. */
+    /** Asks the members that are up. This node is last, so that the others' values are proposed to a joining node. */
     private CompletableFuture<Reports> reports() {
         ClusterStatus status = cluster.status();
         Map<String, CompletableFuture<Optional<OptionReport>>> replies = new LinkedHashMap<>();
