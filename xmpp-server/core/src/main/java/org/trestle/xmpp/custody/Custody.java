@@ -402,7 +402,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     private Answer apply(CustodyUpdate update) {
         synchronized (lock) {
             return switch (update.kind()) {
-                case FIRST, NEXT -> isClosed || hasEnded(update.source()) ? Answer.RETRY : replicas.apply(update);
+                case FIRST, NEXT -> acceptsReplicaOf(update.source()) ? replicas.apply(update) : Answer.RETRY;
                 case DISCARD -> {
                     replicas.end(update);
                     yield Answer.APPLIED;
@@ -413,6 +413,14 @@ public final class Custody implements ClusterSessionDirectory.Listener {
                 }
             };
         }
+    }
+
+    /**
+     * A source does not ask a standby that was declared lost to discard its replica. An update that such a node reads late would
+     * therefore stay, and be delivered again when its source fails.
+     */
+    private boolean acceptsReplicaOf(Source source) {
+        return !isClosed && !hasEnded(source) && cluster.standbys().epochOf(cluster.self()) != 0;
     }
 
     /** An epoch is the log index at which it has begun, and a source may be ahead of this node. */
