@@ -1,6 +1,5 @@
 package org.trestle.feature.invitation;
 
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

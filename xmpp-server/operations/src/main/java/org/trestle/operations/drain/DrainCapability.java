@@ -1,6 +1,5 @@
 package org.trestle.operations.drain;
 
-
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;

@@ -1,6 +1,5 @@
 package org.trestle.operations.sessions;
 
-
 /**
  * The cause and kind of a refused login.
  *

@@ -1,6 +1,5 @@
 package org.trestle.operations.web;
 
-
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
