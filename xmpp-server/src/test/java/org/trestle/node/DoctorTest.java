@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -132,7 +133,56 @@ final class DoctorTest {
                 yes  users can log in: a user logged in from 198.51.100.7, 0.0 s ago
                 yes  call bridges can connect: connected: cb1
                 yes  media from outside is relayed: UDP port 3478 of xmpp1 received traffic from 198.51.100.7, 0.0 s ago
-                """, runDoctor(0));
+                """, runDoctor(0).split("advice: ", -1)[0]);
+    }
+
+    @Test
+    void aLackOfTrafficIsNotPresentedAsTheCause() throws Exception {
+        node = new FakeNode(Files.createDirectory(data.resolve("unused")));
+        node.settings().domain("example.com").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        makeOnlyMember();
+        assertEquals(
+                "NOT VERIFIED: no problem was found, but there is no recent evidence that users can log in, or that"
+                        + " media from outside is relayed",
+                runDoctor(0).lines().findFirst().orElseThrow());
+    }
+
+    private void makeOnlyMember() {
+        ClusterStatus three = up(TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true));
+        node.status = with(three, three.peers().subList(0, 1));
+        node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp[23].*", ""));
+    }
+
+    private List<String> advice() throws Exception {
+        return runDoctor(0).lines().filter(line -> line.startsWith("advice: ")).toList();
+    }
+
+    @Test
+    void adviceChangesNeitherTheVerdictNorTheFindings() throws Exception {
+        makeOnlyMember();
+        node.callBridges().add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        node.connected("cb1.example.com");
+        assertEquals(
+                List.of(
+                        "advice: no backups are scheduled",
+                        "advice: the call bridge cb1 is connected without a connector, so it can lose stanzas when a node fails",
+                        "advice: the store has no retention and no total limit, so it can grow until the disks are nearly full",
+                        "advice: this node is the only one, so its failure stops the service"),
+                advice().stream().sorted().toList());
+
+        RecordingTerminal terminal = new RecordingTerminal();
+        List<String> strict = List.of("doctor", "--strict", "--json");
+        assertEquals(0, node.commands().run(new CommandLineInvocation("xmpp", strict), terminal));
+        String json = terminal.shown();
+        assertTrue(json.startsWith("{\"success\":true,"), json);
+        assertTrue(json.contains("\"findings\":[],\"unknown\":[],\"result\":\"verified\""), json);
+        assertTrue(json.contains("{\"words\":\"no backups are scheduled\",\"cure\":"), json);
+    }
+
+    @Test
+    void aNodeWithoutAQuorumGivesNoAdvice() throws Exception {
+        node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
+        assertFalse(runDoctor(1).contains("advice: "), runDoctor(1));
     }
 
     @Test

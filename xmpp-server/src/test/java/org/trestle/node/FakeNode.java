@@ -369,7 +369,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     /** Registers a component connection on this node. */
     void connected(String domain) {
-        directory.attach(domain, "of " + domain);
+        directory.attach(domain, "of " + domain.replace('.', '-'));
     }
 
     /** Registers the focus, one videobridge that accepts meetings, and one that reports no statistics. */

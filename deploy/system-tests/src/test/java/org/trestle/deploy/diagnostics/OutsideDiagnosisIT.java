@@ -95,8 +95,8 @@ final class OutsideDiagnosisIT {
         AdminSocket.Answer answer = doctor();
         assertContains(
                 answer.text(),
-                "?    users can log in: not verified: no user has logged in from outside",
-                "?    media from outside is relayed: not verified: nothing from outside has reached UDP port 3478 or the "
+                "?    users can log in: not verified: no login from outside is on record",
+                "?    media from outside is relayed: not verified: no traffic from outside to UDP port 3478 or the "
                         + "relay ports " + RANGE + " of node1, node2, node3");
         assertEquals(0, answer.exit());
         assertEquals(2, doctor("--strict").exit());

@@ -60,6 +60,12 @@ public record ExternalTrafficObservation(Kind kind, int port, String source, Str
                         Duration.ofMillis(Long.parseLong(row.get(4)))));
     }
 
+    /** Describes a lack of evidence. It does not claim that there was no such traffic, because a restart discards the record. */
+    public static String noneOnRecord(String traffic, Duration lifetime) {
+        return "no " + traffic + " is on record (a node keeps it for " + DurationText.format(lifetime)
+                + ", or until its restart)";
+    }
+
     /** Returns a phrase for messages, such as "from 192.0.2.1, 45 s ago". */
     public String origin() {
         return "from " + source + ", " + DurationText.format(age) + " ago";

@@ -29,6 +29,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
@@ -156,6 +157,11 @@ public final class ClusterCommands implements Subsystem {
                         Set.of(),
                         "this cluster has two voting nodes: losing either one stops both",
                         "add a third node: \"xmpp cluster invite\" prints the command to run on it"));
+    }
+
+    @Override
+    public List<ProductionAdvice> advice() {
+        return MembershipAdvice.of(cluster.status());
     }
 
     public static List<CommandDefinition<ClusterCommands, ?>> definitions() {

@@ -18,6 +18,7 @@ import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
@@ -259,6 +260,23 @@ public final class StoreCommands implements Subsystem {
                     "every member has a complete copy of the archives, and room for more"));
         }
         return findings;
+    }
+
+    @Override
+    public List<ProductionAdvice> advice() {
+        StoreLimits limits = StoreLimits.of(cluster.tables());
+        boolean hasRetention = limits.retentionDays() > 0;
+        if (limits.totalBytes() == 0) {
+            return List.of(new ProductionAdvice(
+                    "the store has " + (hasRetention ? "" : "no retention and ")
+                            + "no total limit, so it can grow until the disks are nearly full",
+                    "run \"xmpp store limits " + (hasRetention ? "" : "--retention <days> ") + "--total <size>\""));
+        }
+        return hasRetention
+                ? List.of()
+                : List.of(new ProductionAdvice(
+                        "the store has no retention, so old messages stay until their archive is full",
+                        "run \"xmpp store limits --retention <days>\""));
     }
 
     @Override

@@ -13,9 +13,10 @@ import org.trestle.base.text.TerminalEscaper;
  *     function is only a warning.
  * @param mayStop the server functions that this problem can break. If another finding shows that one of them fails
  *     because credentials are refused, this problem is reported as the cause.
+ * @param isUntried whether the check is not verified only because no traffic has shown that its subject works
  */
 public record DiagnosticFinding(
-        CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop)
+        CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop, boolean isUntried)
         implements CheckResult.WithSubject {
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
@@ -51,6 +52,11 @@ public record DiagnosticFinding(
     public DiagnosticFinding {
         functions = Set.copyOf(functions);
         mayStop = Set.copyOf(mayStop);
+    }
+
+    public DiagnosticFinding(
+            CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop) {
+        this(result, layer, functions, mayStop, false);
     }
 
     /**
@@ -89,6 +95,12 @@ public record DiagnosticFinding(
     public static DiagnosticFinding notVerified(
             Layer layer, Set<HealthCheckCategory> inDoubt, String reason, String howToVerify) {
         return new DiagnosticFinding(CheckResult.notVerified(reason, howToVerify), layer, inDoubt, Set.of());
+    }
+
+    /** Like {@link #notVerified}, for a network path that nobody has used lately. That is normal on a healthy cluster. */
+    public static DiagnosticFinding untried(Set<HealthCheckCategory> inDoubt, String reason, String howToVerify) {
+        return new DiagnosticFinding(
+                CheckResult.notVerified(reason, howToVerify), Layer.NETWORK, inDoubt, Set.of(), true);
     }
 
     /**

@@ -22,6 +22,11 @@ public interface Subsystem extends AutoCloseable {
         return List.of();
     }
 
+    /** Returns the items of the checklist for production that are open in this subsystem. Does not block. */
+    default List<ProductionAdvice> advice() {
+        return List.of();
+    }
+
     /**
      * Returns the server functions, such as logins, that {@link #findings} checks. They are reported as not verified if
      * that method fails or times out.

@@ -91,6 +91,7 @@ final class InlineNegotiation {
         if (result instanceof ResumeResult.Resumed resumed) {
             results.add(StreamManagementFeature.resumed(id, resumed.handled()));
             negotiation.bound();
+            host.logins().admitted(stream.peer(), account.toString(), stream.secured());
             // No stream features follow the success element, because the resumed stream continues (XEP-0198 9.2).
             stream.open(resumed.listener(), () -> sendSuccess(sessions.addressOf(resumed.listener())));
             negotiation.closeIfRevoked();

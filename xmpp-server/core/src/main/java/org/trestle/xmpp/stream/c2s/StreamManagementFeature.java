@@ -170,12 +170,13 @@ final class StreamManagementFeature implements StreamFeature {
         }
         negotiation.resumptionStarted();
         stream.leaseRequest(LeaseRequest.read(tag::attribute));
-        stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(tag, id, result));
+        stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(tag, account, id, result));
     }
 
-    private void resumeDone(StartTag request, String previous, @Nullable ResumeResult result) {
+    private void resumeDone(StartTag request, BareJid account, String previous, @Nullable ResumeResult result) {
         if (result instanceof ResumeResult.Resumed resumed) {
             negotiation.bound();
+            host.logins().admitted(stream.peer(), account.toString(), stream.secured());
             stream.open(resumed.listener(), () -> send(resumed(previous, resumed.handled())));
             negotiation.completed(this);
             negotiation.closeIfRevoked();

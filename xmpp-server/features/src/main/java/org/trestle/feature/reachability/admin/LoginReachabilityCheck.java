@@ -59,11 +59,9 @@ final class LoginReachabilityCheck {
         if (login != null) {
             found.add(DiagnosticFinding.verified(Layer.LOGIN, LOGINS, "a user logged in " + login.origin()));
         } else if (!isAnyPortOpen) {
-            found.add(DiagnosticFinding.notVerified(
-                    Layer.NETWORK,
+            found.add(DiagnosticFinding.untried(
                     LOGINS,
-                    "no user has logged in " + (isPublic ? "from outside " : "") + "in the last "
-                            + DurationText.format(lifetime),
+                    ExternalTrafficObservation.noneOnRecord(isPublic ? "login from outside" : "login", lifetime),
                     // Behind an edge, the probe has no client port to test unless an XMPP domain is published.
                     ports.isEmpty() && !reported.about(Subject.JOIN_NAME).isEmpty()
                             ? "join a call from outside the firewall"

@@ -92,11 +92,10 @@ public final class TurnReachabilityCheck {
         // A relayed call answers the question. It need not touch the relay ports from outside, as when the call bridge
         // is inside, so whatever is untested is still listed but no longer keeps the answer open.
         Set<HealthCheckCategory> inDoubt = media.hasRelayedCall ? Set.of() : MEDIA;
-        media.untested.forEach((ports, names) -> media.found.add(DiagnosticFinding.notVerified(
-                Layer.NETWORK,
+        media.untested.forEach((ports, names) -> media.found.add(DiagnosticFinding.untried(
                 inDoubt,
-                "nothing from outside has reached " + ports + " of " + String.join(", ", names) + " in the last "
-                        + DurationText.format(config.lifetime()),
+                ExternalTrafficObservation.noneOnRecord(
+                        "traffic from outside to " + ports + " of " + String.join(", ", names), config.lifetime()),
                 howToVerify)));
         media.found.addAll(calls.findings(media.reported));
         return media.found;
@@ -126,7 +125,7 @@ public final class TurnReachabilityCheck {
                 outsideUser.isPresent() && !hasOtherRelays
                         ? new DiagnosticFinding(
                                 Layer.NETWORK, MEDIA, description + " (" + outsideUser.get() + ")", remedy)
-                        : DiagnosticFinding.notVerified(Layer.NETWORK, MEDIA, description, remedy));
+                        : DiagnosticFinding.untried(MEDIA, description, remedy));
     }
 
     private ObservedRelay observed(KnownRelay known) {

@@ -39,6 +39,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
@@ -323,6 +324,16 @@ public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Sou
                 .map(unshared -> new DiagnosticFinding(
                         DiagnosticFinding.Layer.SERVICE, Set.of(), unshared, DestinationInspector.SHARE_REMEDY))
                 .toList();
+    }
+
+    @Override
+    public List<ProductionAdvice> advice() {
+        return scheduler.store.schedule() != null
+                ? List.of()
+                : List.of(new ProductionAdvice(
+                        "no backups are scheduled",
+                        "mount one shared volume at /var/backups/trestle on all nodes, and run"
+                                + " \"backup schedule set /var/backups/trestle\""));
     }
 
     @Override

@@ -22,6 +22,7 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -103,19 +104,28 @@ public final class Doctor implements Subsystem {
                 findings.add(incomplete(part, "this node is stopping"));
             }
         });
-        return new DoctorReport(servesClients ? reliable(findings) : findings, strict, servesClients);
+        if (!servesClients) {
+            return new DoctorReport(findings, List.of(), strict, false);
+        }
+        return lacksQuorum(findings)
+                ? new DoctorReport(withoutServices(findings), strict)
+                : new DoctorReport(findings, collectAdvice(), strict, true);
+    }
+
+    private List<ProductionAdvice> collectAdvice() {
+        return parts.stream().flatMap(part -> part.advice().stream()).toList();
+    }
+
+    private static boolean lacksQuorum(List<DiagnosticFinding> findings) {
+        return findings.stream()
+                .anyMatch(each -> each.layer() == Layer.CLUSTER && each.stops().contains(HealthCheckCategory.LOGINS));
     }
 
     /**
-     * Omits the findings about the services if this node has no quorum. Its copy of the cluster's settings is then outdated,
+     * Omits the findings about the services, for a node without a quorum. Its copy of the cluster's settings is outdated,
      * and after a restart it may be empty, so those checks would advise setting up what the cluster already has.
      */
-    private static List<DiagnosticFinding> reliable(List<DiagnosticFinding> findings) {
-        if (findings.stream()
-                .noneMatch(
-                        each -> each.layer() == Layer.CLUSTER && each.stops().contains(HealthCheckCategory.LOGINS))) {
-            return findings;
-        }
+    private static List<DiagnosticFinding> withoutServices(List<DiagnosticFinding> findings) {
         return Stream.concat(
                         findings.stream()
                                 .filter(each -> each.layer().compareTo(Layer.CLUSTER) <= 0)

@@ -15,6 +15,7 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ProductionAdvice;
 
 /**
  * The result of {@code xmpp doctor}: which server functions, such as logins and media, are verified, which have failed,
@@ -22,10 +23,11 @@ import org.trestle.runtime.console.OutputSchema;
  *
  * @param checks the results of all checks, with the root cause first: outages before warnings, and lower layers before
  *     the layers that depend on them
+ * @param advice the open items of the checklist for production
  * @param strict whether a check that is not verified affects the exit code; by default only an outage does
  * @param servesClients false for a witness, whose report says nothing about the server functions
  */
-public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boolean servesClients) {
+public record DoctorReport(List<DiagnosticFinding> checks, List<ProductionAdvice> advice, boolean strict, boolean servesClients) {
     private static final Comparator<DiagnosticFinding> CAUSE_FIRST = Comparator.comparing(
                     DiagnosticFinding::outcome, Comparator.<CheckOutcome>reverseOrder())
             .thenComparing(finding -> finding.functions().isEmpty())
@@ -65,11 +67,12 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boole
                             .toList())
             .with("result", OutputSchema.TEXT, report -> report.outcome().jsonName())
             .with("checks", OutputSchema.list(DiagnosticFinding.FIELDS), DoctorReport::checks)
+            .with("advice", OutputSchema.list(ProductionAdvice.FIELDS), DoctorReport::advice)
             .withText(DoctorReport::text)
             .exit(DoctorReport::exitCode);
 
     public DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
-        this(checks, strict, true);
+        this(checks, List.of(), strict, true);
     }
 
     public DoctorReport {
@@ -92,8 +95,7 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boole
         return Stream.of(HealthCheckCategory.LOGINS, HealthCheckCategory.MEDIA)
                 .filter(function ->
                         checks.stream().noneMatch(check -> check.functions().contains(function)))
-                .map(function -> DiagnosticFinding.notVerified(
-                        Layer.NETWORK,
+                .map(function -> DiagnosticFinding.untried(
                         Set.of(function),
                         "no check has evidence that " + function.description(),
                         "make a call from outside the firewall"));
@@ -157,18 +159,27 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boole
 
     /**
      * Returns the finding for the report's headline. This is the root cause of a failure, or, if nothing has failed,
-     * the first inconclusive check.
+     * the first inconclusive check. A mere lack of traffic is normal on a healthy cluster, so it is never the headline.
      */
     private Optional<DiagnosticFinding> leading() {
         return checks.stream()
-                .filter(check -> check.outcome() != CheckOutcome.VERIFIED)
+                .filter(check -> check.outcome() != CheckOutcome.VERIFIED && !check.isUntried())
                 .findFirst();
     }
 
     private String headline() {
-        return leading()
-                .map(DiagnosticFinding::description)
-                .orElse(servesClients ? String.join(", ", working()) : "this witness votes, and reaches all members");
+        return leading().map(DiagnosticFinding::description).orElseGet(this::summary);
+    }
+
+    private String summary() {
+        if (outcome() == CheckOutcome.VERIFIED) {
+            return servesClients ? String.join(", ", working()) : "this witness votes, and reaches all members";
+        }
+        String open = answers().stream()
+                .filter(answer -> answer.outcome() == CheckOutcome.NOT_VERIFIED && answer.because() != null)
+                .map(answer -> "that " + answer.function().description())
+                .collect(Collectors.joining(", or "));
+        return "no problem was found, but there is no recent evidence " + (open.isEmpty() ? "for the checks below" : open);
     }
 
     private String text() {
@@ -197,6 +208,7 @@ public record DoctorReport(List<DiagnosticFinding> checks, boolean strict, boole
                 .filter(check -> check.layer() == Layer.MACHINE || check.layer() == Layer.ADDRESS)
                 .forEach(check -> text.append(check.layer() == Layer.MACHINE ? "machine: " : "address: ")
                         .append(check.details()));
+        advice.forEach(each -> text.append(each.text()));
         return text.toString();
     }
 

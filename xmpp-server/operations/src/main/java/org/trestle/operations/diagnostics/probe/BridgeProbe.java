@@ -30,6 +30,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.xmpp.endpoint.ConnectorSessions;
 
 /**
  * Tests from every node the steps by which a call bridge connects. The test does not disconnect the real call bridge.
@@ -135,6 +136,13 @@ public final class BridgeProbe {
     /** Returns whether any call bridge is connected to any node. */
     boolean isAnyConnected() {
         return parts.callBridges().list().stream().anyMatch(this::isConnected);
+    }
+
+    /** The packaged bridge counts as a connector, because it uses the same protocol. */
+    boolean hasDirectConnection(CallBridge bridge) {
+        return ComponentAddresses.all(bridge.name(), parts.settings().domainNames()).stream()
+                .flatMap(address -> parts.cluster().directory().attachments(address).stream())
+                .anyMatch(connection -> !ConnectorSessions.isConnector(connection));
     }
 
     private boolean isConnected(CallBridge bridge) {

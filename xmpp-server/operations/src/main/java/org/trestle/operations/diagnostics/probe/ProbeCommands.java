@@ -18,6 +18,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.query.ClusterQuery.Replies;
 import org.trestle.runtime.shell.ConsoleException;
@@ -98,6 +99,18 @@ public final class ProbeCommands implements Subsystem {
                 .forEach(findings::add);
         findings.addAll(probe.connections());
         return findings;
+    }
+
+    @Override
+    public List<ProductionAdvice> advice() {
+        return callBridges.list().stream()
+                .filter(probe::hasDirectConnection)
+                .map(bridge -> new ProductionAdvice(
+                        "the call bridge " + bridge.name()
+                                + " is connected without a connector, so it can lose stanzas when a node fails",
+                        "run a connector on its host; \"connector init " + bridge.name()
+                                + " --output connector.conf\" writes the configuration"))
+                .toList();
     }
 
     @Override

@@ -7,6 +7,7 @@ import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -57,6 +58,17 @@ public final class NotificationCommands implements Subsystem {
                             + "trestle.alarms.webhook in its configuration and restart it");
         }
         return answers;
+    }
+
+    /** The comparison of the options reports another member that lacks this node's destination. */
+    @Override
+    public List<ProductionAdvice> advice() {
+        return out.destinations().isEmpty()
+                ? List.of(new ProductionAdvice(
+                        "this node has no destination for alarms, so it notifies nobody of a failure",
+                        "set trestle.alarms.webhook.url or the options in trestle.alarms.mail on all nodes, restart them,"
+                                + " and run \"xmpp alarms test\""))
+                : List.of();
     }
 
     @Override
