@@ -205,6 +205,14 @@ final class DoctorTest {
     }
 
     @Test
+    void aMissingRecordSaysNothingAboutTheFailoverOfConnectedBridges() throws Exception {
+        node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp-component.*", ""));
+        node.zones.bridgesConnected = true;
+        assertCause("has no SRV record");
+        assertFalse(runDoctor(0).contains("cannot fail over"), runDoctor(0));
+    }
+
+    @Test
     void theRecordForClientsIsMissing() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpps?-client.*", ""));
         assertCause("_xmpp-client._tcp.example.com has no SRV record", LOGINS);

@@ -305,6 +305,8 @@ final class RebootedSurvivorTest {
         for (String advice : List.of("xmpp domain", "callbridge add", "user add", "turn enable")) {
             assertFalse(doctor.text().contains(advice), doctor.text());
         }
+        String store = answers.get("xmpp store status").text();
+        assertTrue(store.contains("this node has no quorum") && !store.contains("accepts data"), store);
         assertFalse(answers.get("xmpp cluster status").text().contains("Replicated state: 0"));
     }
 

@@ -220,7 +220,7 @@ public final class DnsCommands implements Subsystem {
                                 finding.layer(),
                                 Set.of(),
                                 finding.description()
-                                        + "; the connected call bridges use a single address and cannot fail over",
+                                        + "; all call bridges are connected, so this affects only those that look the nodes up in DNS",
                                 finding.remedy())
                         : finding)
                 .toList();

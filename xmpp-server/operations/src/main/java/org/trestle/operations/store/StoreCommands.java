@@ -122,7 +122,7 @@ public final class StoreCommands implements Subsystem {
     }
 
     private StoreReport status(ConsoleRequest request) throws ConsoleException {
-        return new StoreReport(cluster.level() >= Cluster.OLDEST_LEVEL, store.admits(), survey());
+        return new StoreReport(cluster.level() >= Cluster.OLDEST_LEVEL, cluster.serving(), store.admits(), survey());
     }
 
     private StorageUsageTotals usage(ConsoleRequest request) throws ConsoleException {

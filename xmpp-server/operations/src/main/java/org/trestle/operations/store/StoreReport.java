@@ -13,9 +13,10 @@ import org.trestle.store.sqlite.StorageUsageTotals;
  * commands.
  *
  * @param available false until the node has served, in a new or an older cluster
+ * @param hasQuorum whether this node can commit a change
  * @param admits whether a majority of the members has space for new data
  */
-record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> members) {
+record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<MemberReplicaHealth> members) {
     private static final OutputFields<MemberReplicaHealth> MEMBER = OutputFields.<MemberReplicaHealth>of()
             .with("name", OutputSchema.TEXT, MemberReplicaHealth::name)
             .with("state", OutputSchema.TEXT, MemberReplicaHealth::state)
@@ -38,7 +39,7 @@ record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> 
 
     static final OutputFields<StoreReport> FIELDS = OutputFields.<StoreReport>of()
             .with("available", OutputSchema.FLAG, StoreReport::available)
-            .with("acceptsData", OutputSchema.FLAG, report -> report.available && report.admits)
+            .with("acceptsData", OutputSchema.FLAG, report -> report.available && report.hasQuorum && report.admits)
             .with("Store", "summary", OutputSchema.TEXT, StoreReport::summary)
             .with(
                     "Copies",
@@ -93,8 +94,10 @@ record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> 
             return "not in use until this node serves";
         }
         long complete = members.stream().filter(MemberReplicaHealth::isComplete).count();
-        return (admits ? "accepts data; " : "refuses new data, because too few members have free space; ") + complete
-                + " of " + members.size() + " copies complete";
+        String state = !hasQuorum
+                ? "refuses new data, because this node has no quorum"
+                : admits ? "accepts data" : "refuses new data, because too few members have free space";
+        return state + "; " + complete + " of " + members.size() + " copies complete";
     }
 
     private static String line(MemberReplicaHealth member) {

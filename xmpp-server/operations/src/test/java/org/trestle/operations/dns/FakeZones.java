@@ -31,6 +31,9 @@ import org.xbill.DNS.Type;
 
 /** In-memory resolvers at unused addresses. No packets are sent. */
 public final class FakeZones {
+    /** Whether call bridges are configured, and all of them are connected. */
+    public boolean bridgesConnected;
+
     private static final String[] RIGHT = {
         "_xmpp-client._tcp.example.com. 300 IN SRV 0 1 5222 xmpp1.example.com.",
         "_xmpp-client._tcp.example.com. 300 IN SRV 0 1 5222 xmpp2.example.com.",
@@ -111,7 +114,7 @@ public final class FakeZones {
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
         ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(cluster, settings, listen, List::of);
         DnsCheck check = new DnsCheck(sites, resolver, new ClusterQuery(cluster), Runnable::run);
-        return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> false);
+        return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> bridgesConnected);
     }
 
     /** Makes a resolver fail the next few queries. */
