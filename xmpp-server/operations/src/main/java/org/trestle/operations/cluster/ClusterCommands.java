@@ -111,6 +111,7 @@ public final class ClusterCommands implements Subsystem {
     private final @Nullable NodeInvitationCreators creators;
     private final Consumer<ConsoleRequest> afterJoin;
     private final MemberBuilds builds;
+    private final LeaderTenure tenure;
 
     /**
      * Creates the commands.
@@ -134,6 +135,7 @@ public final class ClusterCommands implements Subsystem {
         this.creators = creators;
         this.afterJoin = afterJoin;
         this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
+        this.tenure = new LeaderTenure(cluster);
     }
 
     @Override
@@ -226,8 +228,10 @@ public final class ClusterCommands implements Subsystem {
 
     public ClusterReport status(ConsoleRequest request) {
         Map<NodeId, BuildInfo> memberBuilds = builds.query(cluster.status());
+        ClusterStatus status = cluster.status();
         return new ClusterReport(
-                cluster.status(),
+                status,
+                tenure.query(status),
                 new DrainingNodes(cluster.tables()).all().keySet(),
                 memberBuilds,
                 blockedRestarts.now(),

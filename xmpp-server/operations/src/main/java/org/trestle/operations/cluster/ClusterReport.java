@@ -35,6 +35,7 @@ import org.trestle.runtime.shell.BuildInfo;
  * The output of {@code xmpp cluster status}. It begins with the lines that the legacy product printed, because scripts
  * parse them; further details follow. A node without a quorum shows its last known state and the age of that state.
  *
+ * @param election the latest election; null if this node has never known a leader
  * @param draining the nodes that are draining
  * @param builds the builds of the members that have reported one
  * @param blockedRestarts the reasons why no node gets the restart slot
@@ -43,6 +44,7 @@ import org.trestle.runtime.shell.BuildInfo;
  */
 public record ClusterReport(
         ClusterStatus status,
+        LeaderTenure.@Nullable Election election,
         Set<NodeId> draining,
         Map<NodeId, BuildInfo> builds,
         List<Alarm> blockedRestarts,
@@ -148,11 +150,11 @@ public record ClusterReport(
             .with(
                     "sinceLeaderChangeMillis",
                     OutputSchema.NUMBER,
-                    report -> millis(report.status().sinceLeaderChange()))
+                    report -> report.election() == null ? null : millis(report.election().age()))
             .with(
                     "lastLeaderChange",
                     OutputSchema.TEXT,
-                    report -> report.status().lastLeaderChange())
+                    report -> report.election() == null ? null : report.election().at())
             .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
             .with("featureLevel", OutputSchema.NUMBER, ClusterReport::knownLevel)
             .with("supportedFeatureLevel", OutputSchema.NUMBER, report -> Cluster.CURRENT_LEVEL)
@@ -226,15 +228,14 @@ public record ClusterReport(
             text.append("Cluster ID: ").append(describe(identity)).append('\n');
         }
         text.append("Term: ").append(status.term()).append('\n');
-        Duration since = status.sinceLeaderChange();
         if (status.leader() == null) {
             text.append("Leader: none known\n");
-        } else if (since != null) {
-            text.append("Leader since: ").append(DurationText.format(since)).append('\n');
+        } else if (election != null) {
+            text.append("Leader since: ").append(DurationText.format(election.age())).append('\n');
         }
-        if (status.lastLeaderChange() != null) {
+        if (election != null) {
             text.append("Last leader change: ")
-                    .append(status.lastLeaderChange().truncatedTo(ChronoUnit.SECONDS))
+                    .append(election.at().truncatedTo(ChronoUnit.SECONDS))
                     .append('\n');
         }
         text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
