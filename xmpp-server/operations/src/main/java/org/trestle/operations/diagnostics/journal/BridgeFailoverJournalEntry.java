@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journal entry which records that a call bridge's active connection moved to another node, or was lost.
+ * A journal entry which records that a call bridge has lost its connection to a node, and where it continued.
  *
  * @param change an ID for this event that is the same on all nodes; it consists of the Raft log indexes at which the
  *     old and the new connection were registered

@@ -22,6 +22,9 @@ import org.trestle.cluster.api.ObservedLeaderChange;
  * a start or a partition, the node first replays many old events, whose real times it does not know.
  */
 final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.Listener {
+    /** A bridge that stops closes all its connections within this time, which is no failover. */
+    private static final Duration STOP_TIME = Duration.ofSeconds(1);
+
     private final Cluster cluster;
     private final Predicate<String> isPool;
     private final Function<NodeId, String> names;
@@ -123,7 +126,38 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
 
     @Override
     public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
-        updateLocation(attachment.domain(), cause == ClusterSessionDirectory.Cause.NODE_LOST);
+        boolean lost = cause == ClusterSessionDirectory.Cause.NODE_LOST;
+        updateLocation(attachment.domain(), lost);
+        ComponentConnectionEntry remaining = cluster.directory().active(attachment.domain());
+        if (remaining != null && !remaining.node().equals(attachment.node()) && !isPool.test(attachment.domain())) {
+            recordFailover(attachment, remaining, lost);
+        }
+    }
+
+    /**
+     * Records that a bridge has lost one connection, and continues over another. The lost one need not be the active one: a
+     * connector sends over its older connection, and a bridge may have replaced a dead one before its node noticed.
+     */
+    private void recordFailover(ComponentConnectionEntry ended, ComponentConnectionEntry remaining, boolean lost) {
+        if (!cluster.serving()) {
+            return;
+        }
+        JournalEntry entry = new BridgeFailoverJournalEntry(
+                ended.domain(),
+                ended.index() + ">" + remaining.index(),
+                timers.now(),
+                names.apply(ended.node()),
+                names.apply(remaining.node()),
+                null);
+        if (lost) {
+            journal.accept(entry);
+            return;
+        }
+        timers.after(STOP_TIME, () -> {
+            if (cluster.directory().attachments(ended.domain()).contains(remaining)) {
+                journal.accept(entry);
+            }
+        });
     }
 
     private void updateLocation(String jid, boolean lost) {
@@ -143,7 +177,10 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
         } else if (before == null || before.connection().index() != now.index()) {
             BridgeLocation place = new BridgeLocation(now, names.apply(now.node()), null, false);
             locations.put(jid, place);
-            if (before != null && (before.lost() || !before.connection().node().equals(now.node()))) {
+            // A further connection of a connected bridge is no failover.
+            if (before != null
+                    && before.gone() != null
+                    && (before.lost() || !before.connection().node().equals(now.node()))) {
                 recordMove(jid, before, place);
             }
         }

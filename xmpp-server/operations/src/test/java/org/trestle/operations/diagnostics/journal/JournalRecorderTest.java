@@ -6,10 +6,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
@@ -22,9 +19,12 @@ import org.trestle.cluster.api.NodeId;
 final class JournalRecorderTest {
     private static final NodeId ONE = new NodeId("1f00000000000001");
     private static final NodeId TWO = new NodeId("2f00000000000002");
+    private static final NodeId THREE = new NodeId("3f00000000000003");
     private static final String BRIDGE = "cb1.example.com";
 
-    private final Map<String, ComponentConnectionEntry> active = new HashMap<>();
+    /** The newest connection is first. */
+    private final List<ComponentConnectionEntry> connections = new ArrayList<>();
+
     private final SimTimers timers = new SimTimers();
     private final Instant start = timers.now();
     private final List<JournalEntry> noted = new ArrayList<>();
@@ -37,7 +37,7 @@ final class JournalRecorderTest {
         ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
                 new Class<?>[] {ClusterSessionDirectory.class},
-                (proxy, method, arguments) -> active.get((String) arguments[0]));
+                (proxy, method, arguments) -> method.getName().equals("attachments") ? connections : connections.stream().findFirst().orElse(null));
         return (Cluster) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},
@@ -46,16 +46,13 @@ final class JournalRecorderTest {
 
     private void connects(NodeId node, long index) {
         ComponentConnectionEntry attachment = new ComponentConnectionEntry(BRIDGE, node, "c" + index, index);
-        active.put(BRIDGE, attachment);
+        connections.add(0, attachment);
         recorder.attached(attachment);
     }
 
-    private void leaves(Cause cause, @Nullable ComponentConnectionEntry standby) {
-        ComponentConnectionEntry gone = active.remove(BRIDGE);
-        if (standby != null) {
-            active.put(BRIDGE, standby);
-        }
-        recorder.detached(gone, cause);
+    /** Ends the connection at this position, of which 0 is the active one. */
+    private void leaves(Cause cause, int position) {
+        recorder.detached(connections.remove(position), cause);
         timers.advance(Duration.ofMillis(700));
     }
 
@@ -63,7 +60,7 @@ final class JournalRecorderTest {
     void theConnectionsOfAPoolAreNoFailover() {
         isPool = true;
         connects(ONE, 5);
-        leaves(Cause.NODE_LOST, null);
+        leaves(Cause.NODE_LOST, 0);
         connects(TWO, 9);
         assertEquals(List.of(), noted);
     }
@@ -71,9 +68,9 @@ final class JournalRecorderTest {
     @Test
     void aCallBridgeThatChangesItsNodeIsRecordedAsMoved() {
         connects(ONE, 5);
-        leaves(Cause.CLOSED, null);
+        leaves(Cause.CLOSED, 0);
         connects(TWO, 9);
-        leaves(Cause.CLOSED, null);
+        leaves(Cause.CLOSED, 0);
         connects(TWO, 12); // only the call bridge was restarted
         assertEquals(
                 List.of(new BridgeFailoverJournalEntry(
@@ -84,7 +81,7 @@ final class JournalRecorderTest {
     @Test
     void aCallBridgeThatLosesItsNodeIsAbsentUntilItReconnects() {
         connects(ONE, 5);
-        leaves(Cause.NODE_LOST, null);
+        leaves(Cause.NODE_LOST, 0);
         connects(ONE, 9);
         BridgeFailoverJournalEntry lost = new BridgeFailoverJournalEntry(BRIDGE, "5>", start, "xmpp1", null, null);
         BridgeFailoverJournalEntry back = new BridgeFailoverJournalEntry(
@@ -102,17 +99,36 @@ final class JournalRecorderTest {
     @Test
     void aStandbyTakesOverAtOnce() {
         connects(ONE, 5);
-        ComponentConnectionEntry standby = active.get(BRIDGE);
         connects(TWO, 9);
-        leaves(Cause.NODE_LOST, standby);
-        assertEquals(new BridgeFailoverJournalEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
+        leaves(Cause.NODE_LOST, 0);
+        assertEquals(List.of(new BridgeFailoverJournalEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null)), noted);
+    }
+
+    @Test
+    void aDrainNamesTheDrainedNodeAndNotTheReplacementConnection() {
+        connects(ONE, 5);
+        connects(TWO, 9);
+        leaves(Cause.CLOSED, 1);
+        connects(THREE, 12);
+        timers.advance(Duration.ofSeconds(5));
+        assertEquals(List.of(new BridgeFailoverJournalEntry(BRIDGE, "5>9", start, "xmpp1", "xmpp2", null)), noted);
+    }
+
+    @Test
+    void theStartAndStopOfAConnectorAreNoFailover() {
+        connects(ONE, 5);
+        connects(TWO, 9);
+        leaves(Cause.CLOSED, 0);
+        leaves(Cause.CLOSED, 0);
+        timers.advance(Duration.ofSeconds(5));
+        assertEquals(List.of(), noted);
     }
 
     @Test
     void eventsReplayedAfterAStartAreNotRecorded() {
         serving = false;
         connects(ONE, 5);
-        leaves(Cause.NODE_LOST, null);
+        leaves(Cause.NODE_LOST, 0);
         connects(TWO, 9);
         assertEquals(List.of(), noted);
     }
