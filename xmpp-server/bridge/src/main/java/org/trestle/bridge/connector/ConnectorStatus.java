@@ -58,6 +58,8 @@ record ConnectorStatus(List<Stream> streams, boolean restartPending, boolean rel
                                 "peer",
                                 each.link.peer(),
                                 "node",
+                                Objects.toString(each.link.activeNode(), ""),
+                                "sendsTo",
                                 Objects.toString(each.link.node(), ""),
                                 "standby",
                                 each.link.isStandby(),

@@ -1,6 +1,7 @@
 package org.trestle.bridge.link;
 
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -124,6 +125,15 @@ public final class ComponentLink extends FailoverLink {
     @Override
     NodeConnection newConnection(NodeAddress node) {
         return new Connection(node);
+    }
+
+    /** The answers to two handshakes can arrive in another order than the cluster has registered the connections. */
+    @Override
+    NodeConnection active(NodeConnection sendingConnection) {
+        return connections.stream()
+                .filter(NodeConnection::isAuthenticated)
+                .max(Comparator.comparingLong(each -> ((Connection) each).index))
+                .orElse(sendingConnection);
     }
 
     @Override
@@ -332,6 +342,10 @@ public final class ComponentLink extends FailoverLink {
 
         private final long openedNanos = now();
         private String digest = "";
+
+        /** See {@link ConnectorProtocol#INDEX_ATTRIBUTE}. For a node before 1.6.0, it is derived from the order of the answers. */
+        private long index;
+
         private boolean isStandby;
         private boolean probed;
         private int received;
@@ -407,6 +421,8 @@ public final class ComponentLink extends FailoverLink {
                     if (poolsPings != null && newest == null) {
                         listener.inPool(poolsPings);
                     }
+                    Long logIndex = Longs.tryParse(String.valueOf(tag.attribute(ConnectorProtocol.INDEX_ATTRIBUTE)));
+                    index = logIndex != null ? logIndex : newest == null ? 0 : newest.index + 1;
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
                 } else if (tag.is(StandbyAnswer.ELEMENT, ConnectorProtocol.NAMESPACE)) {

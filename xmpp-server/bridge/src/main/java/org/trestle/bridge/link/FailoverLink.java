@@ -115,12 +115,14 @@ public abstract class FailoverLink {
      * The state of a link, for the operator.
      *
      * @param node the node to which the link sends, or null while it has none
+     * @param activeNode the node that delivers the stanzas for the peer, or null while {@code node} is null
      * @param isStandby whether the link waits because another instance is active
      * @param failovers how often the link has continued on another connection
      */
     public record Status(
             String peer,
             @Nullable NodeAddress node,
+            @Nullable NodeAddress activeNode,
             boolean isStandby,
             long backlogBytes,
             Duration backlogAge,
@@ -242,10 +244,16 @@ public abstract class FailoverLink {
         return new Status(
                 peerName,
                 sending == null ? null : sending.node(),
+                sending == null ? null : active(sending).node(),
                 isStandby(),
                 backlogBytes(),
                 backlogAge(),
                 Math.max(0, sendingConnections - 1));
+    }
+
+    /** Returns the connection over which the cluster delivers, given the one over which the link sends. */
+    NodeConnection active(NodeConnection sendingConnection) {
+        return sendingConnection;
     }
 
     /** Returns the age of the oldest stanza that no node has acknowledged, or zero. */

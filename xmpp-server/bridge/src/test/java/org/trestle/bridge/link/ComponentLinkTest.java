@@ -57,6 +57,20 @@ final class ComponentLinkTest {
         return socket;
     }
 
+    @Test
+    void theActiveNodeIsTheOneThatTheClusterHasRegisteredLast() {
+        connect();
+        assertEquals("a", link.status().node().host());
+        assertEquals("b", link.status().activeNode().host());
+
+        a.link.closed("reset", false);
+        Socket c = accept("c", "<handshake connector='1' node='c' index='20'/>");
+        b.link.closed("reset", false);
+        nodes.pass(2500, c);
+        accept("a", "<handshake connector='1' node='a' index='19'/>");
+        assertEquals("c", link.status().activeNode().host());
+    }
+
     private void send(String id, Element... content) {
         assertTrue(link.send(Iq.of(Iq.Type.SET, BRIDGE, Jid.of("bob@example.com/desk"), id, content)));
     }

@@ -93,14 +93,14 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         }
     }
 
-    ComponentHandshakeResult accepted(NodeId self, boolean withLease, @Nullable PingHabit poolsPings) {
+    ComponentHandshakeResult accepted(NodeId self, long index, boolean withLease, @Nullable PingHabit poolsPings) {
         hasLease = withLease;
         ConnectorAcknowledgements acks = connector;
         return acks == null
                 ? new ComponentHandshakeResult.Accepted(this)
                 : new ComponentHandshakeResult.Accepted(this, () -> {
                     restartIdleTimer();
-                    return acks.answerHandshake(self, withLease, poolsPings, domain, server);
+                    return acks.answerHandshake(self, index, withLease, poolsPings, domain, server);
                 });
     }
 

@@ -413,7 +413,12 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                 notes.onConnectedWithoutLease(connection);
             }
             onConnected.accept(connection);
-            return connection.accepted(cluster.self(), hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
+            long index = cluster.directory().attachments(domain).stream()
+                    .filter(each -> each.connection().equals(connection.id()))
+                    .mapToLong(ComponentConnectionEntry::index)
+                    .findFirst()
+                    .orElse(0);
+            return connection.accepted(cluster.self(), index, hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
         }
         connection.closed();
         detach(connection);

@@ -50,10 +50,11 @@ final class ConnectorAcknowledgements {
      * @param poolsPings null unless the connection belongs to an instance of a pool
      */
     String answerHandshake(
-            NodeId self, boolean hasLease, @Nullable PingHabit poolsPings, DomainJid component, DomainJid server) {
+            NodeId self, long index, boolean hasLease, @Nullable PingHabit poolsPings, DomainJid component, DomainJid server) {
         boolean isParent = server.domain().equals(ComponentAddresses.parent(component.domain()));
         String answer = "<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
                 + XmlWriter.attribute("node", self.value())
+                + XmlWriter.attribute(ConnectorProtocol.INDEX_ATTRIBUTE, Long.toString(index))
                 + (isParent ? "" : XmlWriter.attribute(ConnectorProtocol.SERVER_ATTRIBUTE, server.domain()))
                 + (poolsPings == null ? "" : XmlWriter.attribute(ConnectorProtocol.PINGS_ATTRIBUTE, poolsPings.label()))
                 + (hasLease ? XmlWriter.attribute(ConnectorProtocol.LEASE_ATTRIBUTE, "1") : "") + "/>" + early;

@@ -17,6 +17,9 @@ public final class ConnectorProtocol {
     /** The attribute of a handshake's answer that names the component's server, unless that is its parent domain. */
     public static final String SERVER_ATTRIBUTE = "server";
 
+    /** The attribute of a handshake's answer with the connection's log index. The connection with the highest one is active. */
+    public static final String INDEX_ATTRIBUTE = "index";
+
     /** The attribute of a component's handshake which says that the component will not learn of a lost connection. */
     public static final String TRANSPARENT_ATTRIBUTE = "transparent";
 
