@@ -120,8 +120,7 @@ final class RollbackProcedure {
         warnings.addAll(PoolBackup.describeEnded(now, writes.settings()));
         warnings.addAll(file.summary().gaps().describeForRollback(now));
         if (!request.has(DataLossGuard.FORCE)) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
+            throw ConsoleException.preview(
                     "nothing was changed yet. This backup was made at " + time
                             + "; a rollback would make these changes: "
                             + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())

@@ -72,7 +72,8 @@ public final class CommandDispatcher implements Console {
         try {
             answer = answer(invocation, terminal, user);
         } catch (ConsoleException refused) {
-            answer = CommandResult.failed(refused.code(), String.valueOf(refused.getMessage()));
+            String message = String.valueOf(refused.getMessage());
+            answer = refused.isPreview() ? CommandResult.preview(refused.code(), message) : CommandResult.failed(refused.code(), message);
         } catch (RuntimeException internalError) {
             // This is the last-resort handler: the operator gets a short message, and the log gets the stack trace.
             log.error("console: internal error in {}", invocation.program(), internalError);

@@ -17,6 +17,7 @@ public final class ConsoleException extends Exception {
     private final @Nullable ErrorCategory category;
 
     private boolean internal;
+    private boolean preview;
 
     public ConsoleException(String message) {
         super(message);
@@ -47,6 +48,17 @@ public final class ConsoleException extends Exception {
                 new ConsoleException("internal error (see the node's log for details): " + cause, cause);
         failure.internal = true;
         return failure;
+    }
+
+    /** Returns the result of a command that has only shown what it would change. For scripts, it is a refusal like any other. */
+    public static ConsoleException preview(String message) {
+        ConsoleException result = new ConsoleException(ErrorCategory.CONFLICT, message);
+        result.preview = true;
+        return result;
+    }
+
+    public boolean isPreview() {
+        return preview;
     }
 
     /** Returns the value of the field {@code code} in a JSON result. */
