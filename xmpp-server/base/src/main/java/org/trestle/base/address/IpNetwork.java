@@ -28,11 +28,16 @@ public record IpNetwork(String text, long high, long low, int prefix) {
     }
 
     /**
-     * @param text a network such as {@code 10.0.0.0/8} or {@code fd00::/8}; host names are not resolved
+     * @param text a network such as {@code 10.0.0.0/8} or {@code fd00::/8}, or a single address; host names are not resolved
      * @throws IllegalArgumentException with a message for the operator if the text is not a network
      */
     public static IpNetwork of(String text) {
         int slash = text.indexOf('/');
+        byte[] host = slash < 0 ? NetUtil.createByteArrayFromIpAddressString(text) : null;
+        if (host != null && !endsWithZero(host)) {
+            // The text is stored in the cluster's tables, where earlier releases require the prefix.
+            return of(text + "/" + host.length * 8);
+        }
         String bits = slash < 0 ? "" : text.substring(slash + 1);
         if (bits.isEmpty() || bits.length() > 3 || !bits.chars().allMatch(c -> c >= '0' && c <= '9')) {
             throw new IllegalArgumentException("'" + text + "' is not a network; write it as 10.1.0.0/16 or fd00::/8");
@@ -53,6 +58,11 @@ public record IpNetwork(String text, long high, long low, int prefix) {
         } catch (UnknownHostException impossible) {
             throw new IllegalArgumentException(text, impossible);
         }
+    }
+
+    /** Such an address is more likely a network whose prefix was forgotten, and a list of denied networks must not shrink silently. */
+    private static boolean endsWithZero(byte[] address) {
+        return address[address.length - 1] == 0 && (address.length == 4 || address[address.length - 2] == 0);
     }
 
     public boolean contains(InetAddress address) {

@@ -34,10 +34,18 @@ final class IpNetworkTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"10.0.0.20, 10.0.0.20/32", "fd00::20, fd00::20/128", "fd00::100, fd00::100/128"})
+    void aSingleAddressIsANetworkOfOne(String address, String network) {
+        assertEquals(IpNetwork.of(network), IpNetwork.of(address));
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "",
                 "10.0.0.0",
+                "fd00::",
+                "example.com",
                 "10.0.0.0/",
                 "10.0.0.0/33",
                 "fd00::/129",

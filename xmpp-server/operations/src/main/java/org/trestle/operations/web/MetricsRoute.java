@@ -2,6 +2,7 @@ package org.trestle.operations.web;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -60,9 +61,14 @@ final class MetricsRoute implements HttpRoute {
                 : administrators.authorize(
                         request,
                         ConsoleCommand.Permission.LOOK,
-                        "to read the metrics, log in as an administrator or add your address, "
-                                + client.getHostAddress() + ", to trestle.web.monitors in the node's configuration",
+                        refusal(client),
                         caller -> scrape());
+    }
+
+    static String refusal(InetAddress client) {
+        return "to read the metrics, log in as an administrator, or add your address to the configuration of the nodes and"
+                + " restart them: trestle.web.monitors = [\"" + NetUtil.toAddressString(client) + "/"
+                + client.getAddress().length * 8 + "\"]";
     }
 
     private CompletionStage<HttpRouteResponse> scrape() {
