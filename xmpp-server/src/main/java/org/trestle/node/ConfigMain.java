@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.Confirmation;
@@ -30,6 +31,7 @@ public final class ConfigMain {
     }
 
     private static final String JSON = "--json";
+    private static final String ALSO = ". Also, ";
     private static final String SYNOPSIS = "trestle config check [--config FILE] [--node DIR] [--json]";
     private static final String USAGE = SYNOPSIS + """
 
@@ -66,10 +68,16 @@ public final class ConfigMain {
         try {
             Programs.Arguments arguments = Programs.Arguments.of(words.subList(1, words.size()), "usage: " + SYNOPSIS);
             Path file = Objects.requireNonNullElse(arguments.config(), NodeStartCommandHint.PACKAGED);
-            ConfigurationCheck.Result result = ConfigurationCheck.run(NodeOptions.load(file, arguments.data()));
-            List<String> problems = result.problems();
+            ConfigFile.Reading<NodeOptions> reading = NodeOptions.loadDespiteMistakes(file, arguments.data());
+            ConfigurationCheck.Result result = reading.value() == null
+                    ? new ConfigurationCheck.Result(List.of(), List.of())
+                    : ConfigurationCheck.run(reading.value());
+            List<String> problems = new ArrayList<>(reading.mistakes());
+            if (!result.problems().isEmpty()) {
+                problems.add(file + ": " + String.join(ALSO, result.problems()));
+            }
             if (!problems.isEmpty()) {
-                throw new ConsoleException(file + ": " + String.join(". Also, ", problems));
+                throw new ConfigurationException(String.join(ALSO, problems));
             }
             return Confirmation.of(file + " is valid on this host for the user " + System.getProperty("user.name")
                     + "; other programs' ports and outside services were not checked"

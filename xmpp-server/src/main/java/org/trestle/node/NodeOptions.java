@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
@@ -56,10 +57,21 @@ record NodeOptions(
      * @param data the data directory from the command line, which overrides the file; may be null
      */
     static NodeOptions load(@Nullable Path file, @Nullable Path data) throws ConfigurationException {
-        Options options = ConfigFile.read(file);
-        LimitOptions.install(options);
-        LimitOptions.checkBudgets(options, Capabilities::budgets);
-        return read(options, file, data);
+        ConfigFile.Reading<NodeOptions> reading = loadDespiteMistakes(file, data);
+        if (!reading.mistakes().isEmpty()) {
+            throw new ConfigurationException(String.join("\n", reading.mistakes()));
+        }
+        return Objects.requireNonNull(reading.value());
+    }
+
+    /** Like {@link #load}, but uses the defaults in place of wrong options. Such a result is only good for further checks. */
+    static ConfigFile.Reading<NodeOptions> loadDespiteMistakes(@Nullable Path file, @Nullable Path data)
+            throws ConfigurationException {
+        return ConfigFile.readAll(file, options -> {
+            LimitOptions.install(options);
+            LimitOptions.checkBudgets(options, Capabilities::budgets);
+            return read(options, file, data);
+        });
     }
 
     /** Validates options that have been read from {@code file}, without applying any. */

@@ -88,6 +88,39 @@ final class ConfigMainTest {
     }
 
     @Test
+    void namesAllMistakesInOneRun() throws IOException {
+        String output = check(1, """
+                lsten.client = 1
+                "web.monitors" = []
+                web { monitors = [prometheus], proxies = 7 }
+                alarms.mail { server = mail.example.com, to = ["ops@example.com"] }
+                alarms.webhook { url = "http://127.0.0.1/", secret-file = gone }
+                """);
+        for (String mistake : List.of(
+                "no option trestle.lsten",
+                "no option trestle.web.monitors",
+                "trestle.web.monitors = ",
+                "trestle.web.proxies = ",
+                "trestle.alarms.mail.from = ",
+                "/gone")) {
+            assertTrue(output.contains(mistake), output);
+        }
+        assertEquals(6, output.split(". Also, ", -1).length, output);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "tls { key = [], certificate = gone.crt }",
+                "tls { kye = gone.key, certificate = gone.crt }",
+                "alarms.mail { server = mail.example.com, from = nobody, to = [\"ops@example.com\"] }"
+            })
+    void oneMistakeIsNotFollowedByItsConsequences(String options) throws IOException {
+        String output = check(1, options);
+        assertFalse(output.contains("Also, "), output);
+    }
+
+    @Test
     void theNodeMayBeRunning() throws IOException {
         try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertTrue(check(0, "listen.client = " + node.getLocalPort()).startsWith("SUCCESS: "));

@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
 import java.net.URI;
@@ -131,7 +132,9 @@ public final class Options {
                                         ", ", known.keySet().stream().sorted().toList())
                         : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?";
                 throw new ConfigurationException(
-                        where(entry.getValue().origin()) + "there is no option " + name + "; " + hint);
+                        where(entry.getValue().origin()) + "there is no option " + name + "; " + hint,
+                        (path.isEmpty() ? "" : path + ".") + ConfigUtil.joinPath(entry.getKey()),
+                        false);
             }
             if (expected instanceof ConfigObject section) {
                 if (!(entry.getValue() instanceof ConfigObject inner)) {
@@ -305,7 +308,7 @@ public final class Options {
     }
 
     public ConfigurationException invalid(String name, String expected) {
-        return invalid(name, value(name), expected);
+        return new ConfigurationException(describe(name, value(name), expected), name, true);
     }
 
     private int number(String name, String expected, int min, int max) throws ConfigurationException {
@@ -313,7 +316,7 @@ public final class Options {
         // Reject a thousands separator: 10.000 would be read as 10.
         if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) {
             throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
-                    + ", expected " + expected + ", without a thousands separator");
+                    + ", expected " + expected + ", without a thousands separator", name, false);
         }
         int number = (int) exact;
         if (number != exact || number < min || number > max) {
@@ -352,14 +355,18 @@ public final class Options {
     }
 
     private static ConfigurationException invalid(String name, ConfigValue value, String expected) {
+        return new ConfigurationException(describe(name, value, expected), name, false);
+    }
+
+    private static String describe(String name, ConfigValue value, String expected) {
         if (SECRETS.contains(name)) {
-            return new ConfigurationException(where(value.origin()) + name + " (not shown), expected " + expected);
+            return where(value.origin()) + name + " (not shown), expected " + expected;
         }
         String shown = render(value);
         if (shown.length() > MAX_LENGTH_SHOWN) {
             shown = shown.substring(0, MAX_LENGTH_SHOWN) + "…";
         }
-        return new ConfigurationException(where(value.origin()) + name + " = " + shown + ", expected " + expected);
+        return where(value.origin()) + name + " = " + shown + ", expected " + expected;
     }
 
     /** Returns a prefix for messages, such as "trestle.conf, line 7: ". */
