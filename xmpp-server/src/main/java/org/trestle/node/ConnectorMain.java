@@ -146,7 +146,7 @@ public final class ConnectorMain {
         return pendingUpdate == null
                 ? BuildInfo.CURRENT.text() + " is running"
                 : "restart pending: " + pendingUpdate
-                        + "; run \"systemctl restart trestle-connector\" when no call is in progress";
+                        + "; run \"systemctl restart trestle-connector\" when no call is in progress (see \"xmpp callbridge status\" on a node)";
     }
 
     private void reportStatus() {

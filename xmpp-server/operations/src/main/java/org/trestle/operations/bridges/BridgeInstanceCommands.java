@@ -2,6 +2,7 @@ package org.trestle.operations.bridges;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.diagnostics.journal.BridgeFailoverJournalEntry;
 import org.trestle.protocol.connector.ProgramState;
@@ -72,6 +74,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     private final ClusterWideSettingsStore settings;
     private final Pools pools;
     private final ConnectorLeases leases;
+    private final LiveCallStore spaceCalls;
     private final Timers timers;
     private final Supplier<List<BridgeFailoverJournalEntry>> journal;
 
@@ -79,12 +82,14 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
             Cluster cluster,
             CallBridges callBridges,
             Timers timers,
+            SecureRandom random,
             Supplier<List<BridgeFailoverJournalEntry>> journal) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.pools = Pools.of(cluster, callBridges, timers);
         this.leases = pools.leases();
+        this.spaceCalls = new LiveCallStore(cluster, timers::now, random);
         this.timers = timers;
         this.journal = journal;
     }
@@ -94,7 +99,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 CommandDefinition.readOnly(
                         "xmpp callbridge status",
                         "[<name>]",
-                        "shows the instances, hosts, backlog, response time and last failovers of call bridges, gateways and service accounts",
+                        "shows the instances, hosts, calls, backlog, response time and last failovers of call bridges, gateways and service accounts",
                         BridgeStatus.LIST,
                         BridgeInstanceCommands::status),
                 CommandDefinition.change(
@@ -203,11 +208,19 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 measured,
                 lasting == null ? null : lasting.total(),
                 failovers(address, lease),
+                callsOf(address),
                 ConnectorLeases.isComponent(address)
                         && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE,
                 false,
                 null,
                 List.of());
+    }
+
+    private BridgeStatus.@Nullable Calls callsOf(String address) {
+        String name = ComponentAddresses.presumedNameOf(address, callBridges::isComponent);
+        return ConnectorLeases.isComponent(address) && callBridges.find(name) != null
+                ? new DrainedBridge(pools, spaceCalls, name, List.of(address), List.of()).count()
+                : null;
     }
 
     private BridgeStatus statusOfPool(
@@ -236,6 +249,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 measured,
                 lasting == null ? null : lasting.total(),
                 endings,
+                null,
                 false,
                 true,
                 PoolOutage.of(pools, address),

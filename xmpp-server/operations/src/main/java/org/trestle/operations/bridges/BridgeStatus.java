@@ -27,6 +27,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * @param nodes the nodes of its connections, beginning with the receiving one
  * @param lastingBacklog null unless it has one
  * @param failovers the latest changes of its instance or node, newest first
+ * @param calls null for a pool, whose instances have their own, and for a gateway or service account
  * @param isDraining whether the whole bridge is drained
  * @param outage null unless it is a pool that cannot serve a new call
  * @param waitingRooms the rooms of a pool that depend on an instance that accepts no calls
@@ -38,11 +39,19 @@ public record BridgeStatus(
         BridgeMeasurement measured,
         @Nullable Backlog lastingBacklog,
         List<Failover> failovers,
+        @Nullable Calls calls,
         boolean isDraining,
         boolean isPool,
         @Nullable PoolOutage outage,
         List<Dependent> waitingRooms) {
     private static final int MAX_ROOM_LINES = 20;
+
+    /** The calls in progress, as a drain counts them. */
+    record Calls(int count, int participants) {
+        String text() {
+            return count == 0 ? "none" : count + " (participants: " + participants + ")";
+        }
+    }
 
     /**
      * @param name null for a connection without a lease
@@ -169,6 +178,7 @@ public record BridgeStatus(
                     "connectedTo",
                     OutputSchema.TEXT,
                     each -> each.nodes.isEmpty() ? "no node" : String.join(", ", each.nodes))
+            .optional("Calls", "calls", OutputSchema.TEXT, each -> each.calls == null ? null : each.calls.text())
             .optional("Draining", "draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("Backlog", "backlog", OutputSchema.TEXT, BridgeStatus::backlogText)
             .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
@@ -189,6 +199,8 @@ public record BridgeStatus(
                     OutputSchema.list(ROOM),
                     each -> each.waitingRooms.isEmpty() ? null : each.waitingRooms)
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
+            .optional("calls", OutputSchema.NUMBER, each -> each.calls == null ? null : each.calls.count())
+            .optional("participants", OutputSchema.NUMBER, each -> each.calls == null ? null : each.calls.participants())
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)

@@ -22,7 +22,7 @@ public final class CallBridgeCapability {
             .commands(
                     BridgeInstanceCommands::definitions,
                     (node, journal) -> new BridgeInstanceCommands(
-                            node.cluster(), node.callBridges(), node.timers(), journal::bridgeFailovers))
+                            node.cluster(), node.callBridges(), node.timers(), node.random(), journal::bridgeFailovers))
             .commands(
                     BridgePoolCommands::definitions,
                     node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))

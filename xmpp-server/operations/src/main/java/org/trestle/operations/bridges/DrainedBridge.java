@@ -117,8 +117,13 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
 
     @Override
     public String progress() {
+        BridgeStatus.Calls calls = count();
+        return DrainTarget.describe(calls.count(), calls.participants());
+    }
+
+    BridgeStatus.Calls count() {
         Map<Jid, Integer> calls = participantsByCall();
-        return DrainTarget.describe(
+        return new BridgeStatus.Calls(
                 calls.size(),
                 calls.values().stream().mapToInt(Integer::intValue).sum());
     }
