@@ -161,6 +161,7 @@ final class PackageIT {
 
         String upgrade = runInside("apt-get", "install", "--reinstall", "/trestle.deb");
         assertTrue(upgrade.contains("Service restarts being deferred"), "needrestart has run: " + upgrade);
+        assertFalse(upgrade.contains("disabled or a static unit"), upgrade);
         runInside("sed", "-i", "s/^version=.*/version=99.0.0/", "/usr/lib/trestle/lib/build.properties");
         awaitConnectorStatus("Status:.*restart pending");
         runInside("sed", "-i", "s/5322/wrong/", installed);
@@ -171,6 +172,9 @@ final class PackageIT {
 
         assertEquals(process, runInside("systemctl", "show", "--property=MainPID", "trestle-connector"));
         runInside("sh", "-c", "! systemctl is-enabled trestle && ! test -e /var/lib/trestle/cluster");
+
+        runInside("dpkg", "-P", "trestle");
+        assertEquals("", runInside("find", "/etc/systemd/system", "/var/backups", "-name", "trestle*"));
     }
 
     @Test
@@ -299,7 +303,7 @@ final class PackageIT {
         assertContains("with sudo", shell("! runuser -u trestle trestle node restart"));
         assertEquals(process, shell("systemctl show --property=MainPID trestle"));
 
-        shell("trestle node restart && install -d -o trestle /var/backups/trestle /srv/trestle");
+        shell("trestle node restart && install -d -o trestle /srv/trestle");
         shell("echo 'a long passphrase' | trestle backup schedule set /var/backups/trestle --password-file -");
         shell("echo 'trestle.data = /srv/trestle' >>/etc/trestle/trestle.conf");
         String remedy = "ReadWritePaths=-/srv/trestle";
