@@ -82,12 +82,33 @@ async function visit() {
     await picture(`dashboard-${json.result}`);
     await page.unroute("**/xmpp/doctor");
   }
+  // Neither an alarm nor another outage displaces a finding, and a finding that repeats an alarm is listed once.
+  const misnamed = { layer: "certificate", stops: [], words: "the certificate of node2 is for another name", cure: "install another one", result: "failed" };
+  const findings = [blocked, { ...blocked, words: "UDP port 3479 does not answer" }, misnamed,
+    { ...misnamed, layer: "cluster", words: `${restarting.words} (for 3 s)`, cure: restarting.cure }];
+  await page.route("**/xmpp/alarms", (route) => route.fulfill({ json: { alarms: [restarting] } }));
+  await page.route("**/xmpp/doctor", (route) => route.fulfill({ json: { result: "failed", findings, answers: [] } }));
+  await page.reload();
+  await page.getByText(misnamed.words).waitFor();
+  await title("Problems to fix: 4");
+  await page.locator(".busy").getByText("users online").waitFor();
+  await page.goto(`${address}#/certificates`);
+  await page.locator(".card.certificate").first().waitFor();
+  await page.getByText(misnamed.words).waitFor();
+  if (await page.locator(".card.certificate .well").count()) throw new Error("a certificate is green although the doctor objects");
+  await page.unroute("**/xmpp/alarms");
+  await page.unroute("**/xmpp/doctor");
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();
   // Whether users find this node depends on the resolvers of the machine; its relay has no public address.
   await page.locator(".questions li").filter({ hasText: "Can users log in?" }).waitFor();
   await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? not verified" }).waitFor();
+  for (const question of await page.locator(".questions li").all()) {
+    const [own, answer] = await Promise.all([question.boundingBox(), question.locator("> :last-child").boundingBox()]);
+    if (answer.x - own.x > own.width / 2) throw new Error("an answer is nearer to the next question than to its own");
+  }
+  await page.getByText("no backups are scheduled").waitFor();
   await picture("doctor");
   const before = page.waitForResponse((answer) => answer.url().endsWith("/xmpp/doctor"));
   await page.getByRole("button", { name: "Check again" }).click();

@@ -9,7 +9,7 @@ import {fieldOf, commandDefinitions} from './commands/definitions.js';
  * @typedef {'verified' | 'notVerified' | 'failed'} Result
  * @typedef {{layer: string, stops: string[], words: string, cure: string, result: Result}} Finding
  * @typedef {{question: string, result: Result, because?: Finding}} Answer
- * @typedef {{result: Result, answers: Answer[], findings: Finding[], checks: Finding[]}} Report `xmpp doctor`
+ * @typedef {{result: Result, answers: Answer[], findings: Finding[], checks: Finding[], advice: {words: string, cure: string}[]}} Report `xmpp doctor`
  */
 
 /**
@@ -48,7 +48,7 @@ export async function showDoctor(page, signal) {
  * @param {Report} report
  * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
-function verdict({result, answers, findings, checks}, definitions) {
+function verdict({result, answers, findings, checks, advice}, definitions) {
   const unverified = checks.filter((check) => check.result === 'notVerified');
   const verified = checks.filter((check) => check.result === 'verified');
   const state = {failed: 'stop', notVerified: 'rest', verified: findings.length ? 'care' : 'well'}[result];
@@ -58,6 +58,8 @@ function verdict({result, answers, findings, checks}, definitions) {
     el('ul', {class: 'questions'}, ...answers.map((answer) => el('li', {}, t(`doctor.${answer.question}`), ' ', badge(answer)))),
     findings.length + unverified.length
       ? el('ol', {class: 'wrongs'}, ...[...findings, ...unverified].map((finding, i) => findingNotice(finding, i === 0, definitions))) : null,
+    advice.length ? el('section', {class: 'notice rest'}, el('h2', {class: 'sign'}, t('doctor.advice')),
+      ...advice.map(({words, cure}) => el('p', {}, el('b', {}, english(words)), el('br'), english(qualifyCommands(cure))))) : null,
     verified.length ? el('details', {}, el('summary', {}, t('doctor.verified', {count: verified.length})),
       ...verified.map((check) => el('p', {class: 'small'}, english(check.words)))) : null];
 }
@@ -74,7 +76,7 @@ function badge({result, because}) {
  * @param {boolean} first
  * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
-function findingNotice({layer, stops, words, cure, result}, first, definitions) {
+export function findingNotice({layer, stops, words, cure, result}, first, definitions) {
   const [advice, ...lines] = cure.split('\n');
   const isUnverified = result === 'notVerified';
   const heading = isUnverified ? 'doctor.unknown' : first && stops.length ? 'doctor.cause' : 'doctor.also';

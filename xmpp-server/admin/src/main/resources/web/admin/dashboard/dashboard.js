@@ -77,6 +77,8 @@ export async function showDashboard(page, signal, showLocation) {
         inFlight = true;
         fetchDetails(data).then((values) => {
           inFlight = false;
+          // The doctor's findings include the alarms, so they are outdated when one begins or ends.
+          if (data && alarmKeys(data) !== alarmKeys(values) && doctorDue !== Infinity) doctorDue = 0;
           if (data) data = {...values, status: data.status, silentSince: data.silentSince};
           draw();
         });
@@ -111,6 +113,9 @@ const pause = (millis, signal) => new Promise((resolve) => {
 });
 
 /** @typedef {Omit<DashboardData, 'status'>} Details */
+
+/** @param {Details} details */
+const alarmKeys = ({alarms}) => alarms.map(({type, about}) => `${type} ${about}`).join('\n');
 
 /** @type {Details} */
 const NO_DETAILS = {load: null, hosts: [], incidents: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};

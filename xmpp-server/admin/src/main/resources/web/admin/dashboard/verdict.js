@@ -111,10 +111,11 @@ const hasOtherAlarm = ({name}, {alarms}) => !alarms.some(({type, about}) => type
 
 /**
  * @param {import('../api-types.js').Alarm} alarm
+ * @param {boolean} stops whether it stops a service
  * @returns {Problem}
  */
-const alarm = ({type, words, cure}) =>
-  ({sign: 'care', title: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, cause: hasText(`alarm.${type}`) ? words : '', remedy: qualifyCommands(cure), english: true});
+const alarm = ({type, words, cure}, stops) =>
+  ({sign: stops ? 'stop' : 'care', title: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, cause: hasText(`alarm.${type}`) ? words : '', remedy: qualifyCommands(cure), english: true});
 
 /**
  * Returns whether the status shows an alarm's problem in more detail. It does not for a node that answers, but does not serve.
@@ -135,12 +136,35 @@ function absentBridges({load}) {
 }
 
 /**
- * Returns the root cause of an outage that the doctor has found.
+ * Returns the doctor's findings, with the root cause first. Those that repeat an alarm are omitted.
  * @param {DashboardData} seen
  * @returns {Problem[]}
  */
-const outage = ({doctor}) => (doctor?.findings ?? []).filter((finding) => finding.stops.length).slice(0, 1).map(({words, cure}) =>
-  ({sign: 'stop', title: t('doctor.stop'), cause: words, remedy: qualifyCommands(cure.split('\n')[0]), english: true, link: {href: '#/doctor', label: t('doctor')}}));
+function diagnosed({doctor, alarms, domain, load}) {
+  // The doctor also finds that a new node is not set up, which the setup steps explain better.
+  if (!domain || !(load?.users || load?.callbridges.length)) return [];
+  return (doctor?.findings ?? []).filter((finding) => !alarms.some((each) => repeats(finding, each))).map(({layer, stops, words, cure}) => {
+    const [advice, ...lines] = cure.split('\n');
+    return {sign: stops.length ? 'stop' : 'care', title: t(stops.length ? 'doctor.outage' : 'doctor.also', {layer: t(`layer.${layer}`)}), cause: words,
+      remedy: lines.length ? '' : qualifyCommands(advice), english: true, link: lines.length || stops.length ? doctorLink() : undefined};
+  });
+}
+
+const doctorLink = () => ({href: '#/doctor', label: t('doctor')});
+
+/**
+ * The descriptions of one problem differ in its age, but its remedy stays.
+ * @param {import('../doctor.js').Finding} finding
+ * @param {import('../api-types.js').Alarm} raised
+ */
+const repeats = (finding, raised) => finding.cure === raised.cure || finding.words.startsWith(raised.words);
+
+/**
+ * Returns whether the doctor has found that an alarm's problem stops a service.
+ * @param {import('../api-types.js').Alarm} raised
+ * @param {DashboardData} seen
+ */
+const isOutage = (raised, {doctor}) => (doctor?.findings ?? []).some((finding) => finding.stops.length && repeats(finding, raised));
 
 /**
  * @param {DashboardData} data
@@ -156,24 +180,28 @@ export function computeVerdict(data) {
       problems: [], caption: t('unresponsive.caption', {time: formatTime(data.silentSince)})};
   }
   const problems = [...lost.filter((peer) => !hasOtherAlarm(peer, data)).map((peer) => missingPeer(peer, data)),
-    ...data.alarms.filter((each) => !isDerived(each, lost)).map(alarm),
+    ...data.alarms.filter((each) => !isDerived(each, lost)).map((each) => alarm(each, isOutage(each, data))),
     ...(isServing(data) ? absentBridges(data) : [])];
   if (!isServing(data)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
       problems: [...notice(data), ...takeoverAdvice(data), ...problems.map((problem) => ({...problem, sign: /** @type {const} */ ('stop'), link: undefined}))],
       caption: t('caption.no-quorum', up)};
   }
+  const findings = diagnosed(data);
+  problems.unshift(...findings.filter(({sign}) => sign === 'stop'));
+  const warnings = findings.filter(({sign}) => sign !== 'stop');
+  if (problems.length) problems.push(...warnings);
   if (lost.length) {
     const electedAt = leaderSince(data);
     const now = {node: leader(data)?.name ?? '', time: electedAt ? formatTime(electedAt) : '', nodes: names};
     return {sign: 'care', title: t('lost', {nodes: names}),
       lead: t(status.quorum.mayLose > 0 ? 'lost.lead' : 'lost.lead.last', now), problems, caption: t('caption.lost', up)};
   }
-  // The doctor also finds that a new node is not set up, which the setup steps explain better.
-  if (data.domain && (data.load?.users || data.load?.callbridges.length)) problems.push(...outage(data));
   if (problems.length) {
     return {sign: 'care', title: t('problems', {count: problems.length}), lead: t('problems.lead'), problems, caption: t('caption.healthy', up)};
   }
+  // Warnings alone do not make the cluster unhealthy.
+  if (warnings.length) problems.push({sign: 'care', title: t('doctor.warnings', {count: warnings.length}), cause: '', remedy: '', link: doctorLink()});
   if (!data.load || data.load.nodes.some((node) => !node.answers)) {
     return {sign: 'rest', title: t('unverified'), lead: t('unverified.lead'), problems, caption: t('caption.healthy', up)};
   }
