@@ -418,7 +418,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     .mapToLong(ComponentConnectionEntry::index)
                     .findFirst()
                     .orElse(0);
-            return connection.accepted(cluster.self(), index, hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
+            return connection.accepted(
+                    cluster.self(), index, hasLease, pools.isPool(domain) ? pools.pingHabit(domain) : null);
         }
         connection.closed();
         detach(connection);

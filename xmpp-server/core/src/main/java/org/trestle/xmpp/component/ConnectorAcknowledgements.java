@@ -50,7 +50,12 @@ final class ConnectorAcknowledgements {
      * @param poolsPings null unless the connection belongs to an instance of a pool
      */
     String answerHandshake(
-            NodeId self, long index, boolean hasLease, @Nullable PingHabit poolsPings, DomainJid component, DomainJid server) {
+            NodeId self,
+            long index,
+            boolean hasLease,
+            @Nullable PingHabit poolsPings,
+            DomainJid component,
+            DomainJid server) {
         boolean isParent = server.domain().equals(ComponentAddresses.parent(component.domain()));
         String answer = "<handshake " + ConnectorProtocol.HANDSHAKE_ATTRIBUTE + "='1'"
                 + XmlWriter.attribute("node", self.value())

@@ -120,13 +120,12 @@ final class RollbackProcedure {
         warnings.addAll(PoolBackup.describeEnded(now, writes.settings()));
         warnings.addAll(file.summary().gaps().describeForRollback(now));
         if (!request.has(DataLossGuard.FORCE)) {
-            throw ConsoleException.preview(
-                    "nothing was changed yet. This backup was made at " + time
-                            + "; a rollback would make these changes: "
-                            + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())
-                            + caution(preview) + accessPreview(lockouts)
-                            + warnings.stream().map(line -> ". Also, " + line).collect(Collectors.joining())
-                            + ". Repeat the command with --force to apply them");
+            throw ConsoleException.preview("nothing was changed yet. This backup was made at " + time
+                    + "; a rollback would make these changes: "
+                    + changes + (loss.isEmpty() ? "" : ". It would delete " + loss.describe())
+                    + caution(preview) + accessPreview(lockouts)
+                    + warnings.stream().map(line -> ". Also, " + line).collect(Collectors.joining())
+                    + ". Repeat the command with --force to apply them");
         }
         List<String> lines = new ArrayList<>(List.of("all nodes are rolled back to " + time + ": " + changes));
         if (!loss.isEmpty()) {

@@ -200,7 +200,8 @@ public record BridgeStatus(
                     each -> each.waitingRooms.isEmpty() ? null : each.waitingRooms)
             .with("connectedTo", OutputSchema.list(OutputSchema.TEXT), BridgeStatus::nodes)
             .optional("calls", OutputSchema.NUMBER, each -> each.calls == null ? null : each.calls.count())
-            .optional("participants", OutputSchema.NUMBER, each -> each.calls == null ? null : each.calls.participants())
+            .optional(
+                    "participants", OutputSchema.NUMBER, each -> each.calls == null ? null : each.calls.participants())
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)

@@ -150,11 +150,14 @@ public record ClusterReport(
             .with(
                     "sinceLeaderChangeMillis",
                     OutputSchema.NUMBER,
-                    report -> report.election() == null ? null : millis(report.election().age()))
+                    report -> report.election() == null
+                            ? null
+                            : millis(report.election().age()))
             .with(
                     "lastLeaderChange",
                     OutputSchema.TEXT,
-                    report -> report.election() == null ? null : report.election().at())
+                    report ->
+                            report.election() == null ? null : report.election().at())
             .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
             .with("featureLevel", OutputSchema.NUMBER, ClusterReport::knownLevel)
             .with("supportedFeatureLevel", OutputSchema.NUMBER, report -> Cluster.CURRENT_LEVEL)
@@ -231,7 +234,9 @@ public record ClusterReport(
         if (status.leader() == null) {
             text.append("Leader: none known\n");
         } else if (election != null) {
-            text.append("Leader since: ").append(DurationText.format(election.age())).append('\n');
+            text.append("Leader since: ")
+                    .append(DurationText.format(election.age()))
+                    .append('\n');
         }
         if (election != null) {
             text.append("Last leader change: ")

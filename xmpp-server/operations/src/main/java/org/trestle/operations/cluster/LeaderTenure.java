@@ -40,7 +40,9 @@ public final class LeaderTenure {
 
     private static byte[] answer(ClusterStatus status) {
         Election own = status.self().equals(status.leader()) ? observed(status) : null;
-        return own == null ? new byte[0] : (status.term() + " " + own.age().toMillis() + " " + own.at()).getBytes(UTF_8);
+        return own == null
+                ? new byte[0]
+                : (status.term() + " " + own.age().toMillis() + " " + own.at()).getBytes(UTF_8);
     }
 
     private static @Nullable Election observed(ClusterStatus status) {

@@ -59,10 +59,7 @@ final class MetricsRoute implements HttpRoute {
         return UnknownStateRoute.lacksAccounts(cluster)
                 ? HttpRoute.now(UnknownStateRoute.unavailable(cluster))
                 : administrators.authorize(
-                        request,
-                        ConsoleCommand.Permission.LOOK,
-                        refusal(client),
-                        caller -> scrape());
+                        request, ConsoleCommand.Permission.LOOK, refusal(client), caller -> scrape());
     }
 
     static String refusal(InetAddress client) {

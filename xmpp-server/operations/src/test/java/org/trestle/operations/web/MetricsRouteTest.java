@@ -16,7 +16,8 @@ final class MetricsRouteTest {
     void theLineInTheRefusalAdmitsTheClient(String address, @TempDir Path directory) throws Exception {
         InetAddress client = InetAddress.getByName(address);
         String refusal = MetricsRoute.refusal(client);
-        Path file = Files.writeString(directory.resolve("trestle.conf"), refusal.substring(refusal.indexOf("trestle.")));
+        Path file =
+                Files.writeString(directory.resolve("trestle.conf"), refusal.substring(refusal.indexOf("trestle.")));
 
         assertTrue(WebConfig.read(ConfigFile.read(file)).monitors().get(0).contains(client));
     }

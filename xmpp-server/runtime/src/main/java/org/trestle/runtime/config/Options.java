@@ -315,8 +315,11 @@ public final class Options {
         double exact = read(name, expected, () -> config.getDouble(name));
         // Reject a thousands separator: 10.000 would be read as 10.
         if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) {
-            throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
-                    + ", expected " + expected + ", without a thousands separator", name, false);
+            throw new ConfigurationException(
+                    where(value(name).origin()) + name + " = " + config.getString(name) + ", expected " + expected
+                            + ", without a thousands separator",
+                    name,
+                    false);
         }
         int number = (int) exact;
         if (number != exact || number < min || number > max) {

@@ -73,7 +73,9 @@ public final class CommandDispatcher implements Console {
             answer = answer(invocation, terminal, user);
         } catch (ConsoleException refused) {
             String message = String.valueOf(refused.getMessage());
-            answer = refused.isPreview() ? CommandResult.preview(refused.code(), message) : CommandResult.failed(refused.code(), message);
+            answer = refused.isPreview()
+                    ? CommandResult.preview(refused.code(), message)
+                    : CommandResult.failed(refused.code(), message);
         } catch (RuntimeException internalError) {
             // This is the last-resort handler: the operator gets a short message, and the log gets the stack trace.
             log.error("console: internal error in {}", invocation.program(), internalError);

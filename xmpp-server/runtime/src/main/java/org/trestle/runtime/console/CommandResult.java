@@ -19,7 +19,8 @@ record CommandResult<R>(R value, OutputFields<R> fields) {
     /** Returns the result of a command that has only shown what it would change. Only its text differs from that of a failure. */
     static CommandResult<String> preview(String code, String message) {
         return new CommandResult<>(
-                message, failed(code, message).fields().withText(text -> "PREVIEW: " + TerminalEscaper.of(text) + "\n"));
+                message,
+                failed(code, message).fields().withText(text -> "PREVIEW: " + TerminalEscaper.of(text) + "\n"));
     }
 
     String text() {

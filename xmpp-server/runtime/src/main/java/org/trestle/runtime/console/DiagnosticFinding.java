@@ -16,7 +16,11 @@ import org.trestle.base.text.TerminalEscaper;
  * @param isUntried whether the check is not verified only because no traffic has shown that its subject works
  */
 public record DiagnosticFinding(
-        CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop, boolean isUntried)
+        CheckResult result,
+        Layer layer,
+        Set<HealthCheckCategory> functions,
+        Set<HealthCheckCategory> mayStop,
+        boolean isUntried)
         implements CheckResult.WithSubject {
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {

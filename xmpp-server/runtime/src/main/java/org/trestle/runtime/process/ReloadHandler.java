@@ -24,7 +24,8 @@ public final class ReloadHandler {
         RELAY("relay", "restart the relay (systemctl restart trestle-turn), which ends its allocations"),
         EDGE("edge", "drain the edge, and restart it (systemctl restart trestle-edge)"),
         CONNECTOR(
-                "connector", "restart the connector (systemctl restart trestle-connector) when no call is in progress (see \"xmpp callbridge status\" on a node)");
+                "connector",
+                "restart the connector (systemctl restart trestle-connector) when no call is in progress (see \"xmpp callbridge status\" on a node)");
 
         private final String noun;
         private final String howToRestart;

@@ -170,7 +170,8 @@ final class StreamManagementFeature implements StreamFeature {
         }
         negotiation.resumptionStarted();
         stream.leaseRequest(LeaseRequest.read(tag::attribute));
-        stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(tag, account, id, result));
+        stream.await(
+                host.resume(stream, account, id, handled), (result, failure) -> resumeDone(tag, account, id, result));
     }
 
     private void resumeDone(StartTag request, BareJid account, String previous, @Nullable ResumeResult result) {

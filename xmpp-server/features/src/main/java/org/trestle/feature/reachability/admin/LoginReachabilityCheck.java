@@ -16,7 +16,6 @@ import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
-import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.HealthCheckCategory;
 
 /** Evaluates observed logins and probe reports to decide whether users can find the nodes and log in. */

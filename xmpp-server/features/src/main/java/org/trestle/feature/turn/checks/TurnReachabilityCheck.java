@@ -23,7 +23,6 @@ import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
-import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 

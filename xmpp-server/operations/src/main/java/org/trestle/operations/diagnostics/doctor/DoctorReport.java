@@ -27,7 +27,8 @@ import org.trestle.runtime.console.ProductionAdvice;
  * @param strict whether a check that is not verified affects the exit code; by default only an outage does
  * @param servesClients false for a witness, whose report says nothing about the server functions
  */
-public record DoctorReport(List<DiagnosticFinding> checks, List<ProductionAdvice> advice, boolean strict, boolean servesClients) {
+public record DoctorReport(
+        List<DiagnosticFinding> checks, List<ProductionAdvice> advice, boolean strict, boolean servesClients) {
     private static final Comparator<DiagnosticFinding> CAUSE_FIRST = Comparator.comparing(
                     DiagnosticFinding::outcome, Comparator.<CheckOutcome>reverseOrder())
             .thenComparing(finding -> finding.functions().isEmpty())
@@ -179,7 +180,8 @@ public record DoctorReport(List<DiagnosticFinding> checks, List<ProductionAdvice
                 .filter(answer -> answer.outcome() == CheckOutcome.NOT_VERIFIED && answer.because() != null)
                 .map(answer -> "that " + answer.function().description())
                 .collect(Collectors.joining(", or "));
-        return "no problem was found, but there is no recent evidence " + (open.isEmpty() ? "for the checks below" : open);
+        return "no problem was found, but there is no recent evidence "
+                + (open.isEmpty() ? "for the checks below" : open);
     }
 
     private String text() {

@@ -37,7 +37,9 @@ final class JournalRecorderTest {
         ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
                 new Class<?>[] {ClusterSessionDirectory.class},
-                (proxy, method, arguments) -> method.getName().equals("attachments") ? connections : connections.stream().findFirst().orElse(null));
+                (proxy, method, arguments) -> method.getName().equals("attachments")
+                        ? connections
+                        : connections.stream().findFirst().orElse(null));
         return (Cluster) Proxy.newProxyInstance(
                 JournalRecorderTest.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},
