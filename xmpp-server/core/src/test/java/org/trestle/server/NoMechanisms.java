@@ -8,7 +8,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 
 /** Offers no SASL mechanisms. The tests bind their streams directly. */
-final class NoMechanisms implements SaslMechanisms {
+public final class NoMechanisms implements SaslMechanisms {
     @Override
     public SaslOffer offer(String domain, SaslConnectionProperties channel) {
         return new SaslOffer(domain, channel, List.of());

@@ -56,7 +56,7 @@ public final class Peer extends PeerInbox {
     private final CompletableFuture<@Nullable StreamError> ended = new CompletableFuture<>();
     private final BlockingQueue<Boolean> readings = new LinkedBlockingQueue<>();
     private volatile ConferenceUrlParameters query = ConferenceUrlParameters.NONE;
-    final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
+    public final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
     private volatile @Nullable StreamListener listener;
     private volatile Runnable onInput = () -> {};
 
@@ -64,15 +64,15 @@ public final class Peer extends PeerInbox {
     public final AtomicInteger checks = new AtomicInteger();
 
     private final AtomicBoolean hasSent = new AtomicBoolean();
-    final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
-    volatile @Nullable Instant validUntil;
+    public final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
+    public volatile @Nullable Instant validUntil;
     private volatile boolean writable = true;
 
     /** Whether the peer's socket keeps accepting some output. */
-    volatile boolean readsSlowly;
+    public volatile boolean readsSlowly;
 
-    volatile InputState inputState = InputState.CURRENT;
-    volatile boolean leftDuringLogin;
+    public volatile InputState inputState = InputState.CURRENT;
+    public volatile boolean leftDuringLogin;
 
     public volatile boolean usesConnector;
 
@@ -88,7 +88,7 @@ public final class Peer extends PeerInbox {
      * Whether the stream was dropped while it was dispatching a stanza. A real stream may have more stanzas to
      * dispatch.
      */
-    volatile boolean droppedDuringDispatch;
+    public volatile boolean droppedDuringDispatch;
 
     private volatile boolean endedItself;
     private @Nullable StanzaWrittenListener watch;
@@ -118,7 +118,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Returns whether the node regards this peer as stalled, which makes it an early victim when memory is short. */
-    boolean isStalled() {
+    public boolean isStalled() {
         return listener instanceof Endpoint endpoint && endpoint.memory().isStalled();
     }
 
@@ -299,13 +299,13 @@ public final class Peer extends PeerInbox {
     }
 
     /** From now on what the peer is sent counts as unread output in direct memory. */
-    Peer stopsReading() throws Exception {
+    public Peer stopsReading() throws Exception {
         on(() -> unread = 0);
         return writable(false);
     }
 
     /** The stream reports this much unread output. */
-    void reportsOutput(long bytes) throws Exception {
+    public void reportsOutput(long bytes) throws Exception {
         on(() -> {
             assertNotNull(buffers);
             buffers.directOutput(bytes);

@@ -14,11 +14,11 @@ import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
-/** The cluster and the helpers of {@link ResumptionTest}, and of its counterpart with features. */
+/** The cluster and the helpers of {@code ResumptionTest}, and of its counterpart with features. */
 public abstract class ResumptionFixture {
     public static final Duration TIME = Duration.ofMinutes(5);
-    static final Duration ANSWER = Duration.ofSeconds(30);
-    static final int MAX_COUNT = 40;
+    public static final Duration ANSWER = Duration.ofSeconds(30);
+    public static final int MAX_COUNT = 40;
 
     public TestCluster cluster;
     public Peer alice;
@@ -53,15 +53,15 @@ public abstract class ResumptionFixture {
         return id;
     }
 
-    Peer fresh(String account) {
+    public Peer fresh(String account) {
         return new Peer(cluster.loop(), BareJid.of(account + "@" + TestCluster.DOMAIN));
     }
 
-    ResumeResult.Resumed resumed(Peer old, Peer fresh, String id, int count) throws Exception {
+    public ResumeResult.Resumed resumed(Peer old, Peer fresh, String id, int count) throws Exception {
         return assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(1), fresh, id, count));
     }
 
-    double counted(String event) {
+    public double counted(String event) {
         return cluster.node(1).counted("xmpp.resumption", "event", event);
     }
 

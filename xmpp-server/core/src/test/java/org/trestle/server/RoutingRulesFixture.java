@@ -7,11 +7,12 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 
-/** The cluster and the helpers of {@link RoutingRulesTest}, and of its counterpart with features. */
+/** The cluster and the helpers of {@code RoutingRulesTest}, and of its counterpart with features. */
 public abstract class RoutingRulesFixture {
     public static final String BOB = "bob@trestle.test";
-    static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
-    static final Element UNKNOWN = Element.of("query", "urn:example:unknown").build();
+    public static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
+    public static final Element UNKNOWN =
+            Element.of("query", "urn:example:unknown").build();
 
     public TestCluster cluster;
     public Peer alice;
@@ -27,7 +28,7 @@ public abstract class RoutingRulesFixture {
         cluster.close();
     }
 
-    Peer get(String to) {
+    public Peer get(String to) {
         return alice.send(Iq.of(Iq.Type.GET, null, Jid.of(to), "q", PING));
     }
 

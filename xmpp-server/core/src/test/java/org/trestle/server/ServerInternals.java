@@ -8,6 +8,7 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.route.Router;
 import org.trestle.xmpp.session.Sessions;
@@ -20,7 +21,7 @@ public final class ServerInternals {
 
     private final RoutingAndSessionWiring core;
 
-    ServerInternals(RoutingAndSessionWiring core) {
+    public ServerInternals(RoutingAndSessionWiring core) {
         this.core = core;
     }
 
@@ -48,6 +49,15 @@ public final class ServerInternals {
 
     public Components components() {
         return core.components();
+    }
+
+    public SessionMemoryBudgets memory() {
+        return core.memory();
+    }
+
+    /** Redirects the clients to a host, or ends that if it is null. */
+    public void drainClients(String host) {
+        core.drainer().drainClients(host);
     }
 
     public Router router() {

@@ -24,10 +24,10 @@ import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three replicating nodes with small memory budgets. Every test must leave all budgets at zero once its peers have gone. */
-abstract class SmallMemoryCluster {
+public abstract class SmallMemoryCluster {
     public static final int MIB = 1024 * 1024;
-    static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
-    static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
+    public static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
+    public static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
 
     private static final List<LimitedResource> BUDGETS = List.of(
             SessionBudgets.SESSION_MEMORY,
@@ -87,7 +87,7 @@ abstract class SmallMemoryCluster {
         }
     }
 
-    static long used(TestCluster.Node node, LimitedResource budget) {
+    public static long used(TestCluster.Node node, LimitedResource budget) {
         return (long) node.registry
                 .get(ResourceBudget.USED_METER)
                 .tag(ResourceBudget.TAG, budget.id())
@@ -99,7 +99,7 @@ abstract class SmallMemoryCluster {
         return used(cluster.node(node), budget);
     }
 
-    Peer track(Peer peer) {
+    public Peer track(Peer peer) {
         peers.add(peer);
         return peer;
     }
@@ -119,7 +119,7 @@ abstract class SmallMemoryCluster {
         return id;
     }
 
-    Peer resume(Peer old, int node, String id) throws Exception {
+    public Peer resume(Peer old, int node, String id) throws Exception {
         Peer fresh = new Peer(cluster.loop(), BareJid.of(old.jid.bare().toString()));
         assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(node), fresh, id, 0));
         cluster.settle();
@@ -144,7 +144,7 @@ abstract class SmallMemoryCluster {
         }
     }
 
-    void pass(int seconds) throws Exception {
+    public void pass(int seconds) throws Exception {
         for (int i = 0; i < seconds; i++) {
             cluster.timers.advance(Duration.ofSeconds(1));
             cluster.settle();

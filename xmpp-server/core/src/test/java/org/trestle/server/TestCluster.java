@@ -278,7 +278,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** One server. */
     public final class Node extends TestNodeBus implements Cluster {
-        final ReplicatedLog end;
+        public final ReplicatedLog end;
         public final StateMachineTables tables;
         public final StateMachineSessionDirectory directory;
         public final StandbySelector standbys;
@@ -290,10 +290,10 @@ public final class TestCluster implements AutoCloseable {
         public final ReplicatedStore store;
         public final RoutingAndSessionWiring core;
         public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        final long epoch;
+        public final long epoch;
         private final MemberRecord member;
         /** The refused logins that were reported to the operator. */
-        final List<String> refusals = new CopyOnWriteArrayList<>();
+        public final List<String> refusals = new CopyOnWriteArrayList<>();
 
         private final List<Consumer<Boolean>> servingListeners = new CopyOnWriteArrayList<>();
 
@@ -308,10 +308,10 @@ public final class TestCluster implements AutoCloseable {
 
         public volatile boolean serving = true;
         public volatile boolean leads;
-        volatile boolean withdrawn;
-        volatile boolean keepsSessions;
+        public volatile boolean withdrawn;
+        public volatile boolean keepsSessions;
         /** How often this node has sent an RPC or registered an RPC handler. */
-        final AtomicInteger questions = new AtomicInteger();
+        public final AtomicInteger questions = new AtomicInteger();
 
         private Node(int index, SessionLimits limits) throws Exception {
             super(new NodeId("00000000000000a" + (index + 1)), List.of(loops.bus.next(), loops.bus.next()), frames);
@@ -425,7 +425,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        ReturnedFrame returned(NodeId destination, ByteBuf frame) {
+        public ReturnedFrame returned(NodeId destination, ByteBuf frame) {
             return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex());
         }
 
@@ -435,7 +435,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        Node other(NodeId node) {
+        public Node other(NodeId node) {
             return nodes.stream()
                     .filter(candidate -> candidate.id.equals(node))
                     .findFirst()

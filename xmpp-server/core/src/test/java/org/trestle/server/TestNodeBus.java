@@ -59,7 +59,7 @@ public abstract class TestNodeBus implements NodeBus {
     public volatile boolean keepsDeliveredFrames;
 
     /** Whether those frames are marked as acknowledged, as the real bus marks every frame that a barrier has covered. */
-    volatile boolean marksDeliveredFrames;
+    public volatile boolean marksDeliveredFrames;
 
     /** Selects the outgoing frames that are silently dropped. */
     public volatile Predicate<ByteBuf> dropsFrames = frame -> false;
@@ -78,7 +78,7 @@ public abstract class TestNodeBus implements NodeBus {
 
     public volatile boolean cutOff;
 
-    volatile boolean congested;
+    public volatile boolean congested;
 
     private final AtomicLong frames;
 
@@ -102,7 +102,7 @@ public abstract class TestNodeBus implements NodeBus {
         this.frames = frames;
     }
 
-    abstract TestNodeBus other(NodeId node);
+    public abstract TestNodeBus other(NodeId node);
 
     /** Keeps a frame from overtaking the log entry that has caused it. A test that wants that makes a node lag. */
     abstract void awaitCurrentEntry();
@@ -111,9 +111,9 @@ public abstract class TestNodeBus implements NodeBus {
     public abstract EventExecutor loop();
 
     /** Stamps a frame with the current time and log index, for the case that it is returned to this node. */
-    abstract ReturnedFrame returned(NodeId destination, ByteBuf frame);
+    public abstract ReturnedFrame returned(NodeId destination, ByteBuf frame);
 
-    void congested(boolean now) {
+    public void congested(boolean now) {
         congested = now;
         if (!now) {
             wakeWaiting();

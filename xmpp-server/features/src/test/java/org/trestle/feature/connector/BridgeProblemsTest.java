@@ -22,6 +22,8 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.ConnectorNoteStore;
+import org.trestle.xmpp.handover.CallProgramsFixture;
+import org.trestle.xmpp.handover.FakeCallProgram;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.placement.InstanceHealthStore;
 import org.trestle.xmpp.placement.PoolInstance;
