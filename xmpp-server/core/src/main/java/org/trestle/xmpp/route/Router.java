@@ -46,6 +46,7 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
+import org.trestle.xmpp.route.delivery.DeletedAccountTracker;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
 import org.trestle.xmpp.route.delivery.LeaseFence;
@@ -86,6 +87,8 @@ public final class Router implements StanzaRouter {
     private final ComponentRouter components;
     private final RouteHooks hooks;
     private final RefusedStanzas refusedStanzas = new RefusedStanzas();
+    private final DeletedAccountTracker deletedAccounts;
+    private final UndeliveredStanzaPolicy undelivered;
     private final OriginatorRestrictions restrictions;
     private final CarbonRouting carbons;
 
@@ -164,7 +167,8 @@ public final class Router implements StanzaRouter {
                         }
                     }
                 });
-        UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
+        deletedAccounts = new DeletedAccountTracker(dependencies.cluster().tables(), directory);
+        undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         fence = new LeaseFence(dependencies.delivery().leases(), meters);
         requests = new OpenRequestTracker(
                 dependencies, bounces, domain -> domainClassifier.of(domain) == DomainKind.SERVICE);
@@ -178,7 +182,7 @@ public final class Router implements StanzaRouter {
                 bounces,
                 undelivered,
                 meters,
-                this::dispatch);
+                this::reroute);
         carbons = new CarbonRouting(directory, hooks, delivery);
         components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
         dependencies
@@ -192,8 +196,9 @@ public final class Router implements StanzaRouter {
                 undelivered,
                 bounces,
                 refusedStanzas,
+                deletedAccounts,
                 meters,
-                this::dispatch,
+                this::reroute,
                 components::isOwn);
         failover = new FailoverRouter(
                 failoverBuffer,
@@ -201,7 +206,7 @@ public final class Router implements StanzaRouter {
                 requests,
                 link,
                 undelivered,
-                this::dispatch,
+                this::reroute,
                 meters,
                 hooks::lastRoomMessageOf,
                 dependencies.waiting(),
@@ -517,6 +522,15 @@ public final class Router implements StanzaRouter {
         return to instanceof BareJid bare ? bare : null;
     }
 
+    /** Routes a stanza again that has missed its endpoint. The name of a deleted account may belong to somebody else by now. */
+    private void reroute(Envelope envelope, String endpoint) {
+        if (deletedAccounts.hasLostAccount(endpoint)) {
+            undelivered.refuseForDeletedAccount(envelope, false);
+        } else {
+            dispatch(envelope, endpoint);
+        }
+    }
+
     /**
      * Routes a stanza according to its recipient's address.
      *
@@ -816,6 +830,7 @@ public final class Router implements StanzaRouter {
         broadcaster.close();
         components.close();
         fence.close();
+        deletedAccounts.close();
         bufferSubscription.close();
         servingSubscription.close();
         leaseSubscription.close();

@@ -2,6 +2,7 @@ package org.trestle.xmpp.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.TestCluster.await;
 
 import java.util.List;
@@ -9,11 +10,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.server.Peer;
 import org.trestle.server.SmallMemoryCluster;
@@ -48,7 +51,7 @@ final class MissedRevocationTest extends SmallMemoryCluster {
                 .commit(Change.of().put(LocalDomains.TABLE, DOMAIN, new byte[0]).build()));
         await(cluster.node(1).accounts.add(ALICE.toString(), PASSWORD, false));
         cluster.settle();
-        phone = Peer.bind(cluster.node(1), cluster.loop(), ALICE, "phone");
+        phone = Peer.bind(cluster.node(1), cluster.loop(), ALICE, "phone").available(0);
         resumptionId = detach(phone);
         bob = account(0, "bob");
         bob.chat(phone.jid, "waiting");
@@ -94,9 +97,7 @@ final class MissedRevocationTest extends SmallMemoryCluster {
     @ValueSource(booleans = {false, true})
     void aNamesakeGetsNoMessageOfTheFormerOwner(boolean isRestored) throws Exception {
         revoke(Revocation.DELETION_AND_NAMESAKE);
-        Peer namesake =
-                track(Peer.bind(cluster.node(0), cluster.loop(), ALICE, "desk")).available(0);
-        namesake.drained();
+        Peer namesake = namesake();
 
         if (isRestored) {
             cluster.log().stall(cluster.node(2).id);
@@ -111,6 +112,72 @@ final class MissedRevocationTest extends SmallMemoryCluster {
         bob.expectError(Condition.SERVICE_UNAVAILABLE, phone.jid.toString());
         cluster.settle();
         assertNull(namesake.next());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aMessageInFlightToTheFailedNodeIsReturned(boolean isForBareJid, boolean isUnbound) throws Exception {
+        Jid to = isForBareJid ? ALICE : phone.jid;
+        Peer carol = account(0, "carol");
+        carol.chat(to, "in flight");
+        revoke(Revocation.DELETION_AND_NAMESAKE);
+        if (isUnbound) {
+            unbindPhone();
+        }
+        Peer namesake = namesake();
+
+        declareLost();
+
+        assertNull(namesake.next());
+        carol.expectError(Condition.SERVICE_UNAVAILABLE, to.toString());
+        carol.chat(ALICE, "welcome");
+        namesake.expectMessage("welcome");
+    }
+
+    /** The standby cannot end the session before the namesake is there. */
+    @Test
+    void aMessageThatWaitsForTheResumptionIsReturned() throws Exception {
+        declareLost();
+        Peer carol = account(0, "carol");
+        carol.chat(phone.jid, "buffered");
+        cluster.settle();
+        cluster.log().stall(cluster.node(2).id);
+        revoke(Revocation.DELETION_AND_NAMESAKE);
+        Peer namesake = namesake();
+
+        cluster.log().release(cluster.node(2).id);
+        cluster.settle();
+
+        assertNull(namesake.next());
+        carol.expectError(Condition.SERVICE_UNAVAILABLE, phone.jid.toString());
+    }
+
+    @Test
+    void aMessageInFlightSurvivesANewPassword() throws Exception {
+        account(0, "carol").chat(phone.jid, "in flight");
+        revoke(Revocation.NEW_PASSWORD);
+        unbindPhone();
+        Peer desk = namesake();
+
+        declareLost();
+
+        assertTrue(
+                desk.inbox.stream().anyMatch(each -> each.children().toString().contains("in flight")));
+    }
+
+    private void unbindPhone() throws Exception {
+        await(cluster.node(0)
+                .directory()
+                .unbind(ALICE.toString(), "phone", phones().get(0).session()));
+        cluster.settle();
+    }
+
+    private Peer namesake() throws Exception {
+        Peer desk =
+                track(Peer.bind(cluster.node(0), cluster.loop(), ALICE, "desk")).available(0);
+        cluster.settle();
+        desk.drained();
+        return desk;
     }
 
     private void revoke(Revocation revocation) throws Exception {

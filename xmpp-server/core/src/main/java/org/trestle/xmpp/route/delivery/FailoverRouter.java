@@ -8,7 +8,6 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
@@ -168,10 +167,6 @@ public final class FailoverRouter implements FailoverRouting, OwedStanzaRouter {
 
     @Override
     public void returnUnacknowledged(Stanza stanza, boolean copy) {
-        if (stanza instanceof Presence || (copy && stanza.to() instanceof FullJid)) {
-            meters.dropped(stanza instanceof Presence ? StanzaDropReason.PRESENCE_TO_NOBODY : StanzaDropReason.COPY);
-        } else {
-            bounces.bounce(stanza, StanzaBouncer.SESSION_ENDED);
-        }
+        undelivered.refuseForDeletedAccount(new Envelope(stanza, null, 0), copy);
     }
 }

@@ -36,6 +36,7 @@ public final class ReturnedStanzaHandler {
     private final UndeliveredStanzaPolicy undelivered;
     private final StanzaBouncer bounces;
     private final RefusedStanzas refused;
+    private final DeletedAccountTracker deletedAccounts;
     private final RouteMeters meters;
     private final StanzaDispatcher.Rerouter router;
     private final LongPredicate isOwn;
@@ -54,6 +55,7 @@ public final class ReturnedStanzaHandler {
             UndeliveredStanzaPolicy undelivered,
             StanzaBouncer bounces,
             RefusedStanzas refused,
+            DeletedAccountTracker deletedAccounts,
             RouteMeters meters,
             StanzaDispatcher.Rerouter router,
             LongPredicate isOwn) {
@@ -63,6 +65,7 @@ public final class ReturnedStanzaHandler {
         this.undelivered = undelivered;
         this.bounces = bounces;
         this.refused = refused;
+        this.deletedAccounts = deletedAccounts;
         this.meters = meters;
         this.router = router;
         this.isOwn = isOwn;
@@ -104,11 +107,17 @@ public final class ReturnedStanzaHandler {
             meters.dropped(StanzaDropReason.TWICE);
             return;
         }
-        Binding survivor = domains.test(to.domain()) ? survivor(to, routed, returnedFrame) : null;
+        boolean isForDeletedAccount = deletedAccounts.wasSentToDeletedAccount(to, returnedFrame.position());
+        Binding survivor =
+                domains.test(to.domain()) && !isForDeletedAccount ? survivor(to, routed, returnedFrame) : null;
         if (survivor != null) {
             resendToSurvivor(survivor, routed, returnedFrame);
         } else if (returnedFrame.acknowledged()) {
             return; // Do not reroute: the lost node acknowledged the stanza, and the recipient's session has ended.
+        } else if (isForDeletedAccount) {
+            undelivered.refuseForDeletedAccount(
+                    new Envelope(stanza, null, 1, routed.session(), routed.number()),
+                    routed.recipient() == RecipientSelectionMode.EACH);
         } else if (!domains.test(to.domain())) {
             handleUnknownComponentOutcome(stanza);
         } else if (stanza instanceof Message message) {

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.protocol.jid.FullJid;
@@ -85,6 +86,17 @@ public final class UndeliveredStanzaPolicy {
             bounces.bounce(envelope, StanzaBouncer.SESSION_ENDED);
         } else {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
+        }
+    }
+
+    /** Returns a stanza that was meant for a deleted account. Presence and carbon copies have no sender who waits for an error. */
+    public void refuseForDeletedAccount(Envelope envelope, boolean copy) {
+        if (envelope.stanza() instanceof Presence) {
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
+        } else if (copy && envelope.stanza().to() instanceof FullJid) {
+            meters.dropped(StanzaDropReason.COPY);
+        } else {
+            bounces.bounce(envelope, StanzaBouncer.SESSION_ENDED);
         }
     }
 
