@@ -49,6 +49,9 @@ public interface Cluster {
      */
     int LEVEL_CONFIRMED_RECORDS = 12;
 
+    /** An update of the owed stanzas names the epoch of its standby. */
+    int LEVEL_CUSTODY_EPOCHS = LEVEL_CONFIRMED_RECORDS;
+
     /** Every member isolates itself in the trial of a restore. */
     int LEVEL_TRIAL_RESTORE = LEVEL_CONFIRMED_RECORDS;
 

@@ -402,7 +402,7 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     private Answer apply(CustodyUpdate update) {
         synchronized (lock) {
             return switch (update.kind()) {
-                case FIRST, NEXT -> acceptsReplicaOf(update.source()) ? replicas.apply(update) : Answer.RETRY;
+                case FIRST, NEXT -> accepts(update) ? replicas.apply(update) : Answer.RETRY;
                 case DISCARD -> {
                     replicas.end(update);
                     yield Answer.APPLIED;
@@ -416,11 +416,15 @@ public final class Custody implements ClusterSessionDirectory.Listener {
     }
 
     /**
-     * A source does not ask a standby that was declared lost to discard its replica. An update that such a node reads late would
-     * therefore stay, and be delivered again when its source fails.
+     * A source does not ask a standby that was declared lost to discard its replica. An update that such a node reads late, even
+     * in its next epoch, would therefore stay, and be delivered again when its source fails.
      */
-    private boolean acceptsReplicaOf(Source source) {
-        return !isClosed && !hasEnded(source) && cluster.standbys().epochOf(cluster.self()) != 0;
+    private boolean accepts(CustodyUpdate update) {
+        long epoch = cluster.standbys().epochOf(cluster.self());
+        return !isClosed
+                && !hasEnded(update.source())
+                && epoch != 0
+                && (update.standbyEpoch() == epoch || update.standbyEpoch() == CustodyUpdate.ANY_EPOCH);
     }
 
     /** An epoch is the log index at which it has begun, and a source may be ahead of this node. */

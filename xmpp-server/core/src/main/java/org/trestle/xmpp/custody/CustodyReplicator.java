@@ -272,7 +272,8 @@ final class CustodyReplicator {
                 isFirstUpdate ? Kind.FIRST : Kind.NEXT,
                 hasAll ? knownLoss : CustodyUpdate.INCOMPLETE,
                 added,
-                settled.stream().limit(MAX_SETTLED_PER_UPDATE).toList());
+                settled.stream().limit(MAX_SETTLED_PER_UPDATE).toList(),
+                cluster.level() >= Cluster.LEVEL_CUSTODY_EPOCHS ? to.epoch() : CustodyUpdate.ANY_EPOCH);
         int transfer = transfers;
         int coveredTasks = hasAll ? awaitingUpdate.size() : 0;
         isSending = true;
@@ -351,7 +352,8 @@ final class CustodyReplicator {
     }
 
     private CustodyUpdate ending(Kind kind) {
-        return new CustodyUpdate(source(), ++serial, kind, CustodyUpdate.INCOMPLETE, List.of(), List.of());
+        return new CustodyUpdate(
+                source(), ++serial, kind, CustodyUpdate.INCOMPLETE, List.of(), List.of(), CustodyUpdate.ANY_EPOCH);
     }
 
     /** Stops the replication, and lets the standby take the stanzas over although this node's epoch continues. */

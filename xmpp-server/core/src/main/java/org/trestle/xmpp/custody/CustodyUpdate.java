@@ -15,13 +15,25 @@ import org.trestle.protocol.stanza.StanzaCodec;
  * @param serial increases with each request of the source, so that the standby can ignore a late one
  * @param knownLoss the log index of the latest loss of a node whose stanzas the source has taken over, or {@link #INCOMPLETE} if further
  *     stanzas follow
+ * @param standbyEpoch the epoch of the standby for which the request is meant, or {@link #ANY_EPOCH}
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals of Kind are part of the protocol between nodes.
 record CustodyUpdate(
-        Source source, long serial, Kind kind, long knownLoss, List<OwedStanza> added, List<UUID> settled) {
+        Source source,
+        long serial,
+        Kind kind,
+        long knownLoss,
+        List<OwedStanza> added,
+        List<UUID> settled,
+        long standbyEpoch) {
 
     static final String SUBJECT = "custody-update";
     static final long INCOMPLETE = -1;
+
+    /** This value is not encoded, because a member below feature level 12 cannot read an epoch. */
+    static final long ANY_EPOCH = 0;
+
+    private static final int ID_BYTES = 2 * Long.BYTES;
 
     /** @param instance tells apart the servers that a node has run during one epoch */
     record Source(NodeId node, long epoch, long instance) {}
@@ -43,7 +55,7 @@ record CustodyUpdate(
     enum Answer {
         APPLIED,
 
-        /** The standby has no room, or does not accept the source's epoch. */
+        /** The standby has no room, or one of the two epochs has ended. */
         RETRY,
 
         /** The standby lacks the earlier requests. */
@@ -56,6 +68,9 @@ record CustodyUpdate(
         out.writeLong(source.epoch).writeLong(source.instance).writeLong(serial);
         OwedStanza.writeAll(out.writeByte(kind.ordinal()).writeLong(knownLoss), added);
         settled.forEach(id -> OwedStanza.writeId(out, id));
+        if (standbyEpoch != ANY_EPOCH) {
+            out.writeLong(standbyEpoch);
+        }
         return ByteBufUtil.getBytes(out);
     }
 
@@ -67,12 +82,13 @@ record CustodyUpdate(
                 Kind.values()[in.readByte()],
                 in.readLong(),
                 OwedStanza.readAll(in),
-                readIds(in));
+                readIds(in),
+                in.isReadable() ? in.readLong() : ANY_EPOCH);
     }
 
     private static List<UUID> readIds(ByteBuf in) {
         List<UUID> ids = new ArrayList<>();
-        while (in.isReadable()) {
+        while (in.isReadable(ID_BYTES)) {
             ids.add(OwedStanza.readId(in));
         }
         return ids;

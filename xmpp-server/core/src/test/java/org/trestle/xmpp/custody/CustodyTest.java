@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -101,6 +103,54 @@ final class CustodyTest extends SmallMemoryCluster {
         lose(0);
 
         expectOnlyAtGateway("first", "second");
+    }
+
+    /** The second node becomes the standby of the first one again, and reads the beginning of that transfer only after its own loss. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLostStandbyKeepsNoReplicaFromALateUpdate(boolean hasNewEpoch) throws Exception {
+        TestCluster.Node standby = cluster.node(1);
+        await(standby.standbys().setAcceptsReplicas(false));
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "once");
+        List<byte[]> late = new CopyOnWriteArrayList<>();
+        var handler = standby.answers.put(UPDATES, request -> {
+            late.add(request);
+            return new CompletableFuture<>();
+        });
+        await(standby.standbys().setAcceptsReplicas(true));
+        cluster.settle();
+        cluster.node(0).standbys().rebalance();
+        cluster.settle();
+        assertTrue(late.stream()
+                .anyMatch(each -> !CustodyUpdate.decode(each).added().isEmpty()));
+
+        standby.answers.put(UPDATES, handler);
+        standby.serve(false);
+        cluster.declareLost(standby);
+        expectOnlyAtGateway("once");
+        pass(2);
+        if (hasNewEpoch) {
+            standby.startNewEpoch();
+        }
+        late.forEach(handler::apply);
+
+        assertEquals(0, used(1, SessionBudgets.SESSION_REPLICAS));
+    }
+
+    @Test
+    void anUpdateBelowFeatureLevelTwelveEndsWithItsIds() throws Exception {
+        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_CUSTODY);
+        List<Long> epochs = new CopyOnWriteArrayList<>();
+        var handler = cluster.node(1).answers.get(UPDATES);
+        cluster.node(1).answers.put(UPDATES, request -> {
+            epochs.add(CustodyUpdate.decode(request).standbyEpoch());
+            return handler.apply(request);
+        });
+        owe(Sender.COMPONENT_WITH_SEQUENCES, "first");
+        lose(0);
+
+        expectOnlyAtGateway("first");
+        assertEquals(Set.of(CustodyUpdate.ANY_EPOCH), Set.copyOf(epochs));
     }
 
     @Test
