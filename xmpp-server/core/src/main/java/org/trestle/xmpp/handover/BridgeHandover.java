@@ -110,7 +110,6 @@ public final class BridgeHandover implements AutoCloseable {
     private final GuestReadmitter guests;
     private final CallJoinStore joins;
     private final Timers timers;
-
     private final ConnectorLeases leases;
     private final Pools pools;
     private final FormerOwnerNotifier formerOwners;

@@ -114,6 +114,7 @@ final class CallRecord {
             settings.outlastsCalls |= Muc.hasFeature(answer, "muc_persistent");
             settings.isTemporary = Muc.hasFeature(answer, "muc_temporary")
                     || (participants().isEmpty() && AddressUse.hasCondition(answer, Set.of("item-not-found", "gone")));
+            settings.inquirer = settings.isPersistent() ? settings.inquirer : "";
         }
     }
 
@@ -343,6 +344,19 @@ final class CallRecord {
         }
         settings.isUnlocked |= !status.isNewRoom();
         settings.onAffiliation(seat.user, status.affiliation());
+        if (!status.affiliation().isEmpty()) {
+            onJoinAnswered(seat.user, at);
+        }
+    }
+
+    /** A room from before the pool may never show an owner. It is protected once its home has reported it as persistent. */
+    private void onJoinAnswered(Jid user, String at) {
+        if (!settings.isCreationSeen
+                && !settings.isProtected()
+                && participants().isEmpty()) {
+            settings.inquirer = user.bare().toString();
+            setKeeper(at);
+        }
     }
 
     private void admit(Seat seat, Muc.Status status, String at) {
@@ -391,7 +405,6 @@ final class CallRecord {
         }
         if (!status.affiliationOfRemoval().isEmpty()) {
             settings.onAffiliation(user, status.affiliationOfRemoval());
-
             seat.grantedRole = "none";
         }
         if (seat.isAwaitedBy(at) || (seat.isPresent() && !isOpenAt(at))) {
@@ -408,6 +421,7 @@ final class CallRecord {
             seat.refusedBy = at;
         } else if (seat != null && !seat.isPresent()) {
             onDeparture(user);
+            onJoinAnswered(user, at);
         }
     }
 

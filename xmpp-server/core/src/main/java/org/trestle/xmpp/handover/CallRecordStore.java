@@ -140,9 +140,8 @@ public final class CallRecordStore {
 
     @Nullable
     CallRecord find(Jid call) {
-        return decode(cluster.tables().rows(TABLE, keyOf(call)), timers.now()).stream()
-                .findFirst()
-                .orElse(null);
+        List<Row> rows = cluster.tables().rows(TABLE, keyOf(call));
+        return rows.isEmpty() ? null : decode(rows, timers.now()).get(0);
     }
 
     @Nullable

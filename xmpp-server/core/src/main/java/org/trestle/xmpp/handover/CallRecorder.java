@@ -251,7 +251,7 @@ public final class CallRecorder {
 
     private @Nullable OwnerVisit visitOf(Jid call, Jid user) {
         CallRecord record = OwnerVisit.NAME.equals(user.resource()) ? records.findWithoutSeats(call) : null;
-        return record != null && record.settings().isOwner(user) ? OwnerVisit.of(record) : null;
+        return record != null && record.settings().mayVisit(user) ? OwnerVisit.of(record) : null;
     }
 
     /** The participant must not see this presence, because it would take it for the end of its current call. */

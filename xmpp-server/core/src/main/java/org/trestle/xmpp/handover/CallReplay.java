@@ -114,12 +114,12 @@ final class CallReplay {
     /** A successor that has had the room before would judge the first join by outdated settings. Any other refuses these requests. */
     private void updateStoredRoom(CallRecord record) {
         CallSettings settings = record.settings();
-        OwnerVisit owner = OwnerVisit.of(record);
-        if (owner != null
+        if (settings.owner() != null
                 && settings.isPersistent()
                 && !record.isOpenAt(successor)
                 && !record.participants().isEmpty()) {
-            settings.restoration(owner.seat(false)).forEach(each -> sendRequest(each.from(), each.query()));
+            Seat owner = OwnerVisit.of(record).seat(false);
+            settings.restoration(owner).forEach(each -> sendRequest(each.from(), each.query()));
         }
     }
 
@@ -220,12 +220,8 @@ final class CallReplay {
                 ? participants.stream().filter(Seat::isModerator).toList()
                 : participants;
         Seat first = firstOf(candidates, seat -> seat.user.equals(restorer));
-        if (first == null) {
-            first = firstOf(candidates, seat -> sentJoins.contains(seat.user));
-        }
-        if (first == null) {
-            first = firstOf(candidates, seat -> seat.isPresentAt(successor));
-        }
+        first = first != null ? first : firstOf(candidates, seat -> sentJoins.contains(seat.user));
+        first = first != null ? first : firstOf(candidates, seat -> seat.isPresentAt(successor));
         if (first == null) {
             Seat offered = firstOf(candidates, seat -> seat.offeredTo.equals(successor));
             step = sendJoins(record, offered == null ? candidates : List.of(offered), 1);
@@ -317,12 +313,11 @@ final class CallReplay {
                 .filter(seat -> seat.isPresentAt(successor))
                 .toList();
         Seat moderator = firstOf(present, seat -> seat.grantedRole.equals("moderator"));
-        // Only owners and admins may appoint moderators (XEP-0045 9.6).
-        OwnerVisit visit =
-                moderator == null || Muc.rank(moderator.grantedAffiliation) == 0 ? OwnerVisit.of(record) : null;
-        if (visit != null && moderator != null && !record.settings().isPrivileged(visit.visitor())) {
-            visit = null; // The program has no affiliations.
-        }
+        // Only owners and admins may appoint moderators (XEP-0045 9.6), unless the program has no affiliations.
+        Jid owner = record.settings().owner();
+        boolean hasAffiliations = owner != null && record.settings().isPrivileged(owner);
+        boolean needsOwner = moderator == null || (hasAffiliations && Muc.rank(moderator.grantedAffiliation) == 0);
+        OwnerVisit visit = owner != null && needsOwner ? OwnerVisit.of(record) : null;
         Jid sender = visit != null ? visit.visitor() : moderator == null ? null : moderator.user;
         List<Element> queries = new ArrayList<>();
         List<Jid> lowered = new ArrayList<>();

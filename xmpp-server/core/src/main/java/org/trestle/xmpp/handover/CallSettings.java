@@ -62,6 +62,9 @@ final class CallSettings {
     /** Whether the home has reported that the room ends with its call, or has ended. */
     boolean isTemporary;
 
+    /** The bare JID in whose name the server asks about a room without a known owner, or an empty string. */
+    String inquirer = "";
+
     /** The sender of the latest accepted request, or an empty string. */
     private String editor = "";
 
@@ -80,7 +83,7 @@ final class CallSettings {
 
     /** Returns whether the room may exist after its last participant has left. Without the field, the program's default decides. */
     boolean mayOutlastCall() {
-        return owner() != null && !isOff(PERSISTENT) && (isPersistent() || !isTemporary);
+        return (owner() != null || !inquirer.isEmpty()) && !isOff(PERSISTENT) && (isPersistent() || !isTemporary);
     }
 
     boolean isPersistent() {
@@ -94,13 +97,14 @@ final class CallSettings {
 
     /** Returns whether the empty room may differ from a new one. Any field counts, because programs have their own kinds of lock. */
     boolean isProtected() {
-        return mayOutlastCall()
-                && (isPersistent()
-                        || !isComplete()
-                        || !fields.isEmpty()
-                        || !requested.isEmpty()
-                        || !joinPassword.isEmpty()
-                        || affiliations.containsValue("outcast"));
+        boolean isLocked = !joinPassword.isEmpty() || affiliations.containsValue("outcast");
+        boolean mayDiffer = isLocked || !isComplete() || !fields.isEmpty() || !requested.isEmpty();
+        return mayOutlastCall() && (isPersistent() || (mayDiffer && owner() != null));
+    }
+
+    /** Returns whether the home's answer about the room's lifetime can begin or end its protection, or its wait. */
+    boolean needsLifetime(boolean onlyIfIncomplete) {
+        return !isPersistent() && (isProtected() || !inquirer.isEmpty()) && !(onlyIfIncomplete && isComplete());
     }
 
     Protection protection() {
@@ -138,6 +142,10 @@ final class CallSettings {
     boolean isOwner(Jid user) {
         return "owner".equals(affiliations.get(user.bare().toString()))
                 || user.bare().equals(owner());
+    }
+
+    boolean mayVisit(Jid user) {
+        return isOwner(user) || inquirer.equals(user.bare().toString());
     }
 
     String passwordForVisit() {
@@ -418,15 +426,17 @@ final class CallSettings {
         writeTexts(out, recreatedOn);
     }
 
-    /** Release 1.5 ignores these fields, and drops them when it writes the row. Without them, a room can only wait for longer. */
+    /** Release 1.5 ignores these fields, and drops them when it writes the row. A room then waits as in that release. */
     void writeHints(DataOutputStream out) throws IOException {
         out.writeBoolean(isTemporary);
         writeTexts(out, formerOwners);
+        out.writeUTF(inquirer);
     }
 
     void readHints(DataInputStream in) throws IOException {
         isTemporary = in.readBoolean();
         readTexts(in, formerOwners);
+        inquirer = in.readUTF();
     }
 
     static void writeTexts(DataOutputStream out, Collection<String> texts) throws IOException {

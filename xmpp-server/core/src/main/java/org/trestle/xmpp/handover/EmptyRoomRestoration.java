@@ -3,7 +3,6 @@ package org.trestle.xmpp.handover;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -19,7 +18,8 @@ import org.trestle.protocol.stanza.Stanza;
  * whether the room outlasts the visit, and whom it admits. The answers are read from the {@link CallRecord}, because they can arrive at
  * another node. The steps never overlap.
  *
- * <p>A home that has restarted gets the settings only if it has lost a persistent room, and opens even if it refuses them.
+ * <p>A home that has restarted gets the settings only if it has lost a persistent room, and opens even if it refuses them. A room
+ * without a known owner gets no visit, and moves only to an instance that has it in storage.
  */
 final class EmptyRoomRestoration {
     /** The IDs of the queries that a home gets outside a visit, and at its beginning. */
@@ -59,7 +59,7 @@ final class EmptyRoomRestoration {
         this.timers = instances.pools().timers();
         this.output = output;
         this.connection = connection;
-        this.visit = Objects.requireNonNull(OwnerVisit.of(record));
+        this.visit = OwnerVisit.of(record);
         this.call = record.call;
         this.instance = BridgeInstances.of(connection);
         this.name = instances.nameOf(call.domain(), instance);
@@ -93,7 +93,7 @@ final class EmptyRoomRestoration {
 
     /** Completes when the record names the instance as the keeper of the settings. The message of a failure is the reason. */
     CompletableFuture<Void> run(CallSettings settings) {
-        if (isHome && (settings.hasGaps || !settings.isPersistent())) {
+        if (isHome && (settings.hasGaps || !settings.isPersistent() || settings.owner() == null)) {
             return records.update(call, record -> record.endVisit(instance));
         }
         if (settings.hasGaps) {
@@ -102,16 +102,20 @@ final class EmptyRoomRestoration {
         return records.update(call, record -> record.beginVisit(instance))
                 .thenCompose(begun -> instances.appliedAtBridge(call.domain()))
                 .thenCompose(applied -> {
-                    if (isHome) {
+                    if (isHome || settings.owner() == null) {
                         output.accept(visit.query(STORED_ID));
                     }
-                    output.accept(visit.join());
-                    return await(List.of(JOIN));
+                    return settings.owner() == null ? await(List.of(STORED_ID)) : visit();
                 })
+                .thenCompose(left -> records.update(call, record -> record.endVisit(instance)));
+    }
+
+    private CompletionStage<CallRecord> visit() {
+        output.accept(visit.join());
+        return await(List.of(JOIN))
                 .thenCompose(record -> await(sendSettings(record)))
                 .whenComplete((record, failure) -> output.accept(visit.departure()))
-                .thenCompose(record -> await(record.visitAnswers.containsKey(ENTRY) ? List.of(DEPARTURE) : List.of()))
-                .thenCompose(left -> records.update(call, record -> record.endVisit(instance)));
+                .thenCompose(record -> await(record.visitAnswers.containsKey(ENTRY) ? List.of(DEPARTURE) : List.of()));
     }
 
     /** Returns the IDs of the requests that must succeed. */
@@ -157,7 +161,8 @@ final class EmptyRoomRestoration {
         long since = missing < missingBefore ? timers.nanos() : progressNanos;
         if (marks.stream()
                 .anyMatch(each -> !record.visitAnswers.getOrDefault(each, true) && (!isHome || each.equals(JOIN)))) {
-            accepted.completeExceptionally(new IllegalStateException("that instance has refused its owner's requests"));
+            accepted.completeExceptionally(
+                    new IllegalStateException("that instance has refused the server's requests"));
         } else if (missing == 0) {
             accepted.complete(record);
         } else if (timers.nanos() - since >= Handover.TIMEOUT.toNanos()) {

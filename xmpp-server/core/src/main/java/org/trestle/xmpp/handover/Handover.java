@@ -78,9 +78,15 @@ public final class Handover<T> {
         String next = subject.successor();
         List<T> waiting = subject.waiting();
         boolean hasTimedOut = hasTimedOut(start, timers.now());
-        if (!waiting.isEmpty() && hasTimedOut) {
-            warnOnce(waiting.size());
-        } else if (!waiting.isEmpty() && next != null) {
+        if (!waiting.isEmpty() && hasTimedOut && !hasWarned) {
+            hasWarned = true;
+            LOG.warn(
+                    "no instance has taken over {} {} within {} s, so users must join again; check the log of the"
+                            + " standby's program and \"xmpp callbridge status\"",
+                    waiting.size(),
+                    subject.description(),
+                    TIMEOUT.toSeconds());
+        } else if (!waiting.isEmpty() && !hasTimedOut && next != null) {
             offer(waiting, next);
         }
         if (subject.endRound(waiting, hasTimedOut)) {
@@ -104,18 +110,6 @@ public final class Handover<T> {
         for (T item : due.subList(0, Math.min(due.size(), maxOffersInFlight - inFlight))) {
             offerNanos.put(item, now);
             subject.offer(item);
-        }
-    }
-
-    private void warnOnce(int count) {
-        if (!hasWarned) {
-            hasWarned = true;
-            LOG.warn(
-                    "no instance has taken over {} {} within {} s, so users must join again; check the log of the"
-                            + " standby's program and \"xmpp callbridge status\"",
-                    count,
-                    subject.description(),
-                    TIMEOUT.toSeconds());
         }
     }
 }

@@ -12,12 +12,10 @@ import java.util.Map;
  * @param waiting the participants whose outcome is still open
  */
 public record HandoverReport(Map<HandoverOutcome, Integer> outcomes, int waiting) {
-
     static HandoverReport of(List<CallRecord> calls, String instance) {
         Map<HandoverOutcome, Integer> outcomes = new EnumMap<>(HandoverOutcome.class);
         int waiting = 0;
         for (CallRecord call : calls) {
-
             for (Seat seat : call.seats()) {
                 if (isUndecided(call, seat, instance)) {
                     waiting++;

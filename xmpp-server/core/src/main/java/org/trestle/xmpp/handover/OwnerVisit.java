@@ -1,7 +1,7 @@
 package org.trestle.xmpp.handover;
 
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -15,13 +15,11 @@ record OwnerVisit(Jid visitor, Jid occupant, String password) {
     /** The resource and the nickname. It is constant, so that the next visit ends an interrupted one. */
     static final String NAME = "handover-restore";
 
-    /** Returns null if the room has no known owner. */
-    static @Nullable OwnerVisit of(CallRecord record) {
-        Jid owner = record.settings().owner();
-        String password = record.settings().passwordForVisit();
-        return owner == null
-                ? null
-                : new OwnerVisit(Jid.of(owner + "/" + NAME), Jid.of(record.call + "/" + NAME), password);
+    /** Returns the visit of the owner, or else that of the inquirer, which must only send a {@link #query}. */
+    static OwnerVisit of(CallRecord record) {
+        CallSettings settings = record.settings();
+        Jid visitor = Jid.of(Objects.toString(settings.owner(), settings.inquirer) + "/" + NAME);
+        return new OwnerVisit(visitor, Jid.of(record.call + "/" + NAME), settings.passwordForVisit());
     }
 
     Presence join() {

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -99,9 +98,7 @@ public final class ProtectedRoomGuard {
     /** Asks a home on this node whether a room outlasts its call, if that is unknown. Returns whether it has asked. */
     boolean askHome(Jid room, boolean isPeriodic) {
         CallRecord record = records.findWithoutSeats(room);
-        if (record == null
-                || record.settings().protection() != Protection.CONFIGURED
-                || (isPeriodic && record.settings().isComplete())) {
+        if (record == null || !record.settings().needsLifetime(isPeriodic)) {
             return false;
         }
         PoolInstance home = pools.instance(room.domain(), record.settings().keeperName);
@@ -110,8 +107,7 @@ public final class ProtectedRoomGuard {
         if (connection == null || (isPeriodic && !queries.tryAcquire(room + " " + connection.connection()))) {
             return false;
         }
-        writer.accept(
-                connection, Objects.requireNonNull(OwnerVisit.of(record)).query(EmptyRoomRestoration.LIFETIME_ID));
+        writer.accept(connection, OwnerVisit.of(record).query(EmptyRoomRestoration.LIFETIME_ID));
         return true;
     }
 

@@ -111,10 +111,8 @@ public final class OutlierDetector implements AutoCloseable {
     @Nullable
     CompletionStage<?> onSent(Stanza stanza, Jid call, String session) {
         Attempt attempt = attempts.get(call);
-        if (attempt == null
-                || !attempt.session.equals(session)
-                || !answers(stanza, attempt)
-                || !attempts.remove(call, attempt)) {
+        boolean isAnswer = attempt != null && attempt.session.equals(session) && answers(stanza, attempt);
+        if (attempt == null || !isAnswer || !attempts.remove(call, attempt)) {
             return null;
         }
         if (AddressUse.isFailure(stanza)) {
@@ -195,7 +193,6 @@ public final class OutlierDetector implements AutoCloseable {
 
     /** @param failed the instance that has failed the same request before, or null */
     CompletionStage<?> onAdmitted(Jid call, String session, @Nullable PoolInstance failed) {
-
         CompletionStage<?> served = pools.health().recordSuccess(session, CallKind.ADMISSION);
         return health.watch(served.thenCompose(done -> failed == null
                 ? CompletableFuture.completedFuture(null)

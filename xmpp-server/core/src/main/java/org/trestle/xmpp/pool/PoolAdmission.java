@@ -161,10 +161,9 @@ public final class PoolAdmission {
             // Only the owner knows the call's current passcode and size.
             Admission next = new Admission(
                     admission.domain, admission.id, admission.request, ids.find(admission.domain, admission.id));
-            if (attempt >= MAX_ATTEMPTS) {
-                return failed("the call keeps changing its instance");
-            }
-            return ask(next, owner, attempt + 1);
+            return attempt < MAX_ATTEMPTS
+                    ? ask(next, owner, attempt + 1)
+                    : failed("the call keeps changing its instance");
         });
     }
 

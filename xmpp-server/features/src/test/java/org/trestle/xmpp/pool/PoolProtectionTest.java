@@ -470,6 +470,66 @@ final class PoolProtectionTest extends PoolFixture {
         assertAnswer(eve, "", "has not seen all of its settings");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"admitted", "refused", "in a long call"})
+    void anOlderRoomWithoutAKnownOwnerWaitsForItsHome(String traffic) throws Exception {
+        storeOlderRoom(first);
+        assertAnswer(traffic.equals("refused") ? eve : ben, "sesame", traffic.equals("refused") ? "forbidden" : "participant");
+        if (traffic.equals("admitted")) {
+            leave(ben, "room");
+        }
+        pass(traffic.endsWith("call") ? 31 : 5);
+        first.stop();
+
+        assertAnswer(eve, "", "waits for the instance");
+        assertEquals(List.of(), second.room.joins);
+        assertEquals(List.of(new Dependent(call("room"), "a", true)), rooms.waiting());
+
+        restart(first);
+        assertAnswer(eve, "sesame", "forbidden");
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    @Test
+    void anOlderRoomWithoutAKnownOwnerMovesWithSharedStorage() throws Exception {
+        storeOlderRoom(first);
+        second.room.config.putAll(first.room.config);
+        second.room.affiliations.putAll(first.room.affiliations);
+        assertAnswer(ben, "sesame", "participant");
+        leave(ben, "room");
+        pass(5);
+        first.stop();
+
+        assertAnswer(eve, "sesame", "forbidden");
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    @Test
+    void anAddressWithoutAKnownOwnerMovesUnlessItsHomeReportsAPersistentRoom() throws Exception {
+        storeOlderRoom(first);
+        first.room.answersQueries = false;
+        assertAnswer(ben, "sesame", "participant");
+        leave(ben, "room");
+        pass(5);
+        first.stop();
+
+        assertAnswer(ben, "", "201");
+    }
+
+    /** Replaces the room with one that only the program knows. The address keeps its home. */
+    private void storeOlderRoom(Instance home) throws Exception {
+        leave(ann, "room");
+        pass(40);
+        TestCluster.await(rooms.release(call("room")));
+        drain(second);
+        home.room.config.putAll(Map.of("persistentroom", "1", "roomsecret", "sesame"));
+        home.room.affiliations.putAll(Map.of("ann", "owner", "eve", "outcast"));
+        ann.send(new Message(Message.Type.CHAT, call("room"), null, "m", null, Peer.body("hello")));
+        pass(1);
+        TestCluster.await(pools.drains().set("cb1", second.name, BridgeDrains.Drain.NONE));
+        cluster.settle();
+    }
+
     @Test
     void aLateConfirmationFromAnotherInstanceDoesNotReplaceTheRecord() throws Exception {
         protect("1");
