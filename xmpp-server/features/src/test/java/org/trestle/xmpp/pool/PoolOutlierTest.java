@@ -16,11 +16,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.callbridge.BridgeDrains;
+import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
+import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.placement.PoolInstance;
@@ -190,6 +192,39 @@ final class PoolOutlierTest extends PoolFixture {
         pass(2);
         assertNotEquals(hasPasscode, answer.getNow(null).isError());
         assertEquals(hasPasscode, isSuspected());
+    }
+
+    /** The instance answers through another node, where one commit records both the confirmation and the departure. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aJoinWhoseUserHasLeftAtOnceCountsAsAnswered(boolean isConfirmed) throws Exception {
+        instances.remove(broken);
+        Peer receiving = new Peer(cluster.loop(), Jid.of(BRIDGE));
+        receiving.usesConnector = true;
+        receiving.connectorHandshake = broken.peer.connectorHandshake;
+        receiving.leaseRequest =
+                new LeaseRequest("b", pools.instances(BRIDGE).get(1).holder().link(), true);
+        receiving.attach(cluster.node(0), SECRET);
+        cluster.settle();
+        Peer ann = user("ann");
+        join(ann, "n");
+        Stanza join = receiving.expect();
+        Element self = Element.parse("<x xmlns='http://jabber.org/protocol/muc#user'><status code='110'/></x>");
+
+        cluster.log().stall(cluster.node(2).id);
+        for (Presence.Type type :
+                List.of(Presence.Type.UNAVAILABLE, Presence.Type.AVAILABLE, Presence.Type.UNAVAILABLE)) {
+            if (isConfirmed || type == Presence.Type.UNAVAILABLE) {
+                broken.peer.send(Presence.of(type, join.to(), ann.jid, self));
+            }
+        }
+        cluster.settle();
+        cluster.log().release(cluster.node(2).id);
+        pass(4);
+
+        assertNotEquals(
+                isConfirmed,
+                pools.health().hasFailed(pools.instances(BRIDGE).get(1).session(), ann.jid));
     }
 
     private void beginCalls(int count) throws Exception {

@@ -444,11 +444,16 @@ final class PoolProtectionTest extends PoolFixture {
         assertEquals(List.of(), rooms.waiting());
     }
 
-    @Test
-    void theFirstJoinAfterAFailedHandoverFindsTheHomeThatHasReturned() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theFirstJoinAfterAFailedHandoverFindsTheHomeThatHasReturned(boolean hasUnansweredJoin) throws Exception {
         setHandover();
         protect("1");
         leaveGap();
+        if (hasUnansweredJoin) {
+            first.answers = false;
+            join(user("cy"), "room");
+        }
         first.stop();
         pass(4);
         restart(first);
@@ -474,7 +479,10 @@ final class PoolProtectionTest extends PoolFixture {
     @ValueSource(strings = {"admitted", "refused", "in a long call"})
     void anOlderRoomWithoutAKnownOwnerWaitsForItsHome(String traffic) throws Exception {
         storeOlderRoom(first);
-        assertAnswer(traffic.equals("refused") ? eve : ben, "sesame", traffic.equals("refused") ? "forbidden" : "participant");
+        assertAnswer(
+                traffic.equals("refused") ? eve : ben,
+                "sesame",
+                traffic.equals("refused") ? "forbidden" : "participant");
         if (traffic.equals("admitted")) {
             leave(ben, "room");
         }
