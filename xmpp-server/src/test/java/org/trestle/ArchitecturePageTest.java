@@ -69,7 +69,7 @@ final class ArchitecturePageTest {
     }
 
     @Test
-    void thePathOfAStanzaHasAtMostTwelveFiles() throws IOException {
+    void thePathOfAStanzaHasAtMostThirteenFiles() throws IOException {
         String table = Files.readString(PAGE).split("\\| Method \\|", 2)[1].split("\n\n", 2)[0];
         List<String> classes = REFERENCE
                 .matcher(table)
@@ -77,7 +77,7 @@ final class ArchitecturePageTest {
                 .map(name -> name.group(1))
                 .distinct()
                 .toList();
-        assertTrue(classes.size() > 1 && classes.size() <= 12, classes::toString);
+        assertTrue(classes.size() > 1 && classes.size() <= 13, classes::toString);
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
-import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+import org.trestle.xmpp.route.delivery.SessionDelivery;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
@@ -22,9 +22,9 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
 final class CarbonRouting {
     private final ClusterSessionDirectory directory;
     private final RouteHooks hooks;
-    private final StanzaDispatcher delivery;
+    private final SessionDelivery delivery;
 
-    CarbonRouting(ClusterSessionDirectory directory, RouteHooks hooks, StanzaDispatcher delivery) {
+    CarbonRouting(ClusterSessionDirectory directory, RouteHooks hooks, SessionDelivery delivery) {
         this.directory = directory;
         this.hooks = hooks;
         this.delivery = delivery;

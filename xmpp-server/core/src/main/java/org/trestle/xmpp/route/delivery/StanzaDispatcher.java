@@ -36,7 +36,7 @@ import org.trestle.xmpp.session.RebindOrderGuard;
 import org.trestle.xmpp.session.SessionLifecycle;
 
 /** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
-public final class StanzaDispatcher {
+public final class StanzaDispatcher implements SessionDelivery {
 
     /** Routes a stanza again by its address, excluding an endpoint that was found to be gone. */
     public interface Rerouter {
@@ -88,14 +88,12 @@ public final class StanzaDispatcher {
         this.reroute = reroute;
     }
 
+    @Override
     public boolean isLocal(NodeId node) {
         return node.equals(self.get());
     }
 
-    /**
-     * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
-     * stanza was not handled.
-     */
+    @Override
     public boolean deliverTo(Binding session, RecipientSelectionMode recipient, Envelope envelope) {
         boolean isLocal = isLocal(session.node());
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
