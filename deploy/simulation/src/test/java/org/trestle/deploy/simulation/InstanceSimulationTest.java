@@ -1,9 +1,9 @@
 package org.trestle.deploy.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.List;
+import java.io.IOException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,13 +25,12 @@ class InstanceSimulationTest {
     }
 
     @Test
-    void oneInstanceIsActiveAndAStandbyTakesOverInTime() {
-        for (long seed = 1; seed <= SEEDS; seed++) {
-            assertEquals(
-                    List.of(),
-                    simulator.run(seed, "", null).problems(),
-                    "see: JAVA_OPTS=-Dtrestle.instances=true deploy/simulate trace " + seed);
-        }
+    void oneInstanceIsActiveAndAStandbyTakesOverInTime() throws IOException {
+        CampaignTotals totals =
+                Campaign.run(simulator, Long.getLong("trestle.first", 1), Long.getLong("trestle.seeds", SEEDS));
+        assertFalse(
+                totals.hasFailures(),
+                "the output names the seeds; see: JAVA_OPTS=-Dtrestle.instances=true deploy/simulate trace SEED");
     }
 
     @ParameterizedTest

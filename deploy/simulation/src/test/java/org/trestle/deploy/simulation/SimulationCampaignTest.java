@@ -1,6 +1,7 @@
 package org.trestle.deploy.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -32,15 +33,15 @@ class SimulationCampaignTest {
     }
 
     @Test
-    void fixedSeedsKeepTheGuaranteeAndReachEveryMechanism() {
-        CampaignTotals totals = new CampaignTotals();
-        assertEquals(List.of(Mechanism.values()), totals.unreached());
-        for (long seed = 1;
-                seed <= FIXED_SEEDS
-                        || (seed <= Campaign.MIN_SEEDS_FOR_MECHANISMS
-                                && !totals.unreached().isEmpty());
-                seed++) {
-            totals.add(DeliverySimulationTest.assertPasses(simulator, seed));
+    void fixedSeedsKeepTheGuaranteeAndReachEveryMechanism() throws IOException {
+        assertEquals(List.of(Mechanism.values()), new CampaignTotals().unreached());
+        long first = Long.getLong("trestle.first", 1);
+        CampaignTotals totals = Campaign.run(simulator, first, FIXED_SEEDS);
+        assertFalse(totals.hasFailures(), "the output names the seeds; see: deploy/simulate trace SEED");
+        for (long done = FIXED_SEEDS;
+                done < Campaign.MIN_SEEDS_FOR_MECHANISMS && !totals.unreached().isEmpty();
+                done++) {
+            totals.add(DeliverySimulationTest.assertPasses(simulator, first + done));
         }
         assertEquals(List.of(), totals.unreached(), "no seed has reached these mechanisms");
     }
