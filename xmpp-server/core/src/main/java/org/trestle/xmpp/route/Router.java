@@ -278,7 +278,7 @@ public final class Router implements StanzaRouter {
                             returned.frame(),
                             Duration.between(
                                     returned.at(), dependencies.timers().now()),
-                            stanza -> fence.discards(stanza, returned.at()));
+                            stanza -> fence.discards(stanza, returned.at(), returned.acknowledged()));
         } else {
             returnedStanzas.returned(returned);
         }

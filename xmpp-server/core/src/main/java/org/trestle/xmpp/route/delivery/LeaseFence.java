@@ -105,13 +105,14 @@ public final class LeaseFence implements AutoCloseable {
     }
 
     /** Does the same for a stanza to another server. It no longer names its session, so the time of its sending decides. */
-    public boolean discards(Stanza stanza, Instant sent) {
+    public boolean discards(Stanza stanza, Instant sent, boolean mayBeAcknowledged) {
         Jid from = Objects.requireNonNull(stanza.from());
         return Stream.of(from.domain(), from.toString())
                 .flatMap(address -> leases.of(address).history().stream())
                 .filter(ending -> ending.time().isAfter(sent))
                 .min(Comparator.comparing(Lease.Ending::time))
                 .map(ending -> bySession.get(ending.session()))
+                .filter(sender -> !mayBeAcknowledged || isObsolete(stanza, sender))
                 .map(this::count)
                 .orElse(false);
     }
