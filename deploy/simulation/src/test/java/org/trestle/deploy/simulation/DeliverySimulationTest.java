@@ -91,6 +91,12 @@ class DeliverySimulationTest {
         }
     }
 
+    /** These seeds give the default tier a whole cluster under faults. The last one runs on the production engine. */
+    @Test
+    void theFirstSeedsKeepTheGuarantee() {
+        assertPasses(simulator, 1, REPLAYED_SEEDS);
+    }
+
     @Test
     void aDefectMakesASeedFail() {
         Defect defect = Defect.NO_DUPLICATE_FILTER;

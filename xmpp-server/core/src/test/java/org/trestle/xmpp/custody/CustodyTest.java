@@ -43,8 +43,6 @@ import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Stanzas that are acknowledged while they wait for a gateway or a sleeping session. Each node is the standby of the previous one. */
-@Tag("slow")
-@Tag("selection")
 final class CustodyTest extends SmallMemoryCluster {
     private static final Jid GATEWAY = Jid.of("cb1." + TestCluster.DOMAIN);
     private static final String UPDATES = "custody-update";
@@ -68,6 +66,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
+    @Tag("selection")
     void aGatewayThatDoesNotReadDelaysNoAcknowledgement(Sender kind) throws Exception {
         gateway.blockWrites();
         Peer sender = connect(kind, 0);
@@ -86,6 +86,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void owedStanzasSurviveTheLossOfTheNodeThatHasTakenThemOver() throws Exception {
         owe(Sender.CLIENT_WITHOUT_RESUMPTION, "first", "second");
         lose(0);
@@ -95,6 +97,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aNewStandbyGetsTheOwedStanzasAndTheFormerOneDiscardsThem() throws Exception {
         owe(Sender.COMPONENT_WITH_SEQUENCES, "first", "second");
         await(cluster.node(1).standbys().setAcceptsReplicas(false));
@@ -108,6 +112,8 @@ final class CustodyTest extends SmallMemoryCluster {
     /** The second node becomes the standby of the first one again, and reads the beginning of that transfer only after its own loss. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    @Tag("selection")
     void aLostStandbyKeepsNoReplicaFromALateUpdate(boolean hasNewEpoch) throws Exception {
         TestCluster.Node standby = cluster.node(1);
         await(standby.standbys().setAcceptsReplicas(false));
@@ -138,6 +144,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anUpdateBelowFeatureLevelTwelveEndsWithItsIds() throws Exception {
         cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_CUSTODY);
         List<Long> epochs = new CopyOnWriteArrayList<>();
@@ -154,6 +162,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theStandbyTakesOverFromAServerThatStopsWhileItsNodeRuns() throws Exception {
         owe(Sender.CLIENT_WITHOUT_RESUMPTION, "first");
         cluster.node(0).internals().close("disabled", false);
@@ -181,6 +191,8 @@ final class CustodyTest extends SmallMemoryCluster {
     /** The new session is on the gateway's node, and the first node is slow to send. */
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
+    @Tag("slow")
+    @Tag("selection")
     void aNewLoginQueuesItsStanzasBehindThoseOfThePreviousOne(boolean logsOut, boolean moves) throws Exception {
         gateway.breakConnection();
         Peer previous = track(cluster.node(0).client("alice", "phone"));
@@ -207,6 +219,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     @ParameterizedTest
     @EnumSource(names = {"CONNECTOR", "COMPONENT_WITH_SEQUENCES"})
+    @Tag("slow")
+    @Tag("selection")
     void aComponentContinuesInOrderBeforeItsSilentNodeIsDeclaredLost(Sender kind) throws Exception {
         owe(kind, "first", "second");
         cluster.kill(cluster.node(0));
@@ -233,6 +247,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theNodeOfAFormerInstanceDeliversOnlyWhatItHasAcknowledged() throws Exception {
         Peer former = owe(Sender.CONNECTOR, "acknowledged");
         var handler = cluster.node(1).answers.remove(UPDATES);
@@ -250,6 +266,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSwitchKeepsTheStanzasForASleepingSessionButNotTheWithdrawnPresence() throws Exception {
         Peer phone = account(1, "bob");
         String phoneId = enabled(phone);
@@ -287,6 +305,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     /** The first node discards the session's first stanza after the move. The second one stays behind that of another sender. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSessionThatReturnsDoesNotReviveWhatItHasLeftInAQueue() throws Exception {
         gateway.breakConnection();
         Peer sender = connect(Sender.RESUMABLE_CLIENT, 0);
@@ -317,6 +337,8 @@ final class CustodyTest extends SmallMemoryCluster {
     /** The former node is the first to reach the gateway. */
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
+    @Tag("selection")
     void aLostNodeThatReturnsSendsNothingAheadOfWhatItsStandbyHasTakenOver(Sender kind) throws Exception {
         Peer sender = owe(kind, "first");
         send(sender, GATEWAY, "unacknowledged");
@@ -332,6 +354,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     /** The standby has the first stanza on the event loop of the sender's earlier connection, and takes the second one over on another. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aStandbyThatHasOnlyTheEarlierStanzasTakesOverAllOfThem() throws Exception {
         owe(Sender.COMPONENT_WITH_SEQUENCES, "first").breakConnection();
         Peer visit = connect(Sender.COMPONENT_WITH_SEQUENCES, 1);
@@ -348,6 +372,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     /** The copy does not reach the first connection, as if that were being drained. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theNextConnectionOfAPlainComponentGetsNoCopyOfAConfirmedStanza() throws Exception {
         owe(Sender.COMPONENT_WITH_SEQUENCES, "once").breakConnection();
         connect(Sender.COMPONENT_WITH_SEQUENCES, 1);
@@ -361,6 +387,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aClaimFetchesMoreThanOneAnswerHolds() throws Exception {
         String[] bodies = {"a".repeat(600_000), "b".repeat(600_000), "c".repeat(600_000)};
         owe(Sender.COMPONENT_WITH_SEQUENCES, bodies);
@@ -372,6 +400,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aStanzaForASleepingSessionIsAcknowledgedWithoutMovingThatSession() throws Exception {
         Peer phone = account(1, "bob");
         String phoneId = enabled(phone);
@@ -390,6 +420,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void noTimeAcknowledgesAStanzaThatTheStandbyLacks() throws Exception {
         gateway.blockWrites();
         var handler = cluster.node(1).answers.remove(UPDATES);
@@ -406,6 +438,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aReturnedStanzaIsNotDeliveredByAStandbyThatHasMissedItsRemoval() throws Exception {
         Peer sender = owe(Sender.CLIENT_WITHOUT_RESUMPTION, "returned");
         var handler = cluster.node(1).answers.remove(UPDATES);
@@ -424,6 +458,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theStandbyForgetsADeliveredStanza() throws Exception {
         owe(Sender.COMPONENT_WITH_SEQUENCES, "first");
         assertTrue(used(1, SessionBudgets.SESSION_REPLICAS) > 0);
@@ -434,6 +470,8 @@ final class CustodyTest extends SmallMemoryCluster {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aStanzaThatIsConfirmedAtOnceIsNotReplicated() throws Exception {
         Peer sender = connect(Sender.CONNECTOR, 0);
         passMillis(1_000);
@@ -446,6 +484,8 @@ final class CustodyTest extends SmallMemoryCluster {
 
     @ParameterizedTest
     @EnumSource(names = {"CLIENT_WITHOUT_RESUMPTION", "COMPONENT_WITH_SEQUENCES"})
+    @Tag("slow")
+    @Tag("selection")
     void beyondTheBoundOnlyStanzasForThatRecipientAreReturned(Sender kind) throws Exception {
         gateway.blockWrites();
         Peer healthy = track(cluster.node(2).component("cb3"));
@@ -474,6 +514,8 @@ final class CustodyTest extends SmallMemoryCluster {
         "CONNECTOR, false",
         "CONNECTOR, true"
     })
+    @Tag("slow")
+    @Tag("selection")
     void twoFullQueuesLeaveRoomForABurstToAHealthyRecipient(Sender kind, boolean isForClient) throws Exception {
         await(cluster.node(0).callBridges.addSecret("cb4", Secret.of("secret-of-cb4")));
         cluster.settle();
@@ -526,6 +568,8 @@ final class CustodyTest extends SmallMemoryCluster {
     /** Together, the senders exceed the connection's queue before those of their own nodes. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    @Tag("selection")
     void theNextConnectionGetsNoStanzaThatTheFormerOneHasReturned(boolean losesSendersNode) throws Exception {
         gateway.blockWrites();
         List<Peer> senders = List.of(anonymous(0), anonymous(1), anonymous(2));

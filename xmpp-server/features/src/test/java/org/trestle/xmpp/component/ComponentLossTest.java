@@ -22,8 +22,6 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 
 /** Stanzas for a call bridge whose connection or node is lost are delivered once and in order. */
-@Tag("slow")
-@Tag("selection")
 final class ComponentLossTest {
     private static final Jid BRIDGE = Jid.of("cb1.trestle.test");
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -76,6 +74,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void presenceOutlastsAllNodesOfAConnectorButNotItsProgram() throws Exception {
         connectorWithPresence(0);
         cluster.kill(cluster.node(0));
@@ -89,6 +89,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void presenceIsWithdrawnIfAConnectorDoesNotReturn() throws Exception {
         connectorWithPresence(0);
         cluster.kill(cluster.node(0));
@@ -130,6 +132,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aStoppingNodeOmitsAWaitingStanzaFromItsFinalAcknowledgement() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1");
@@ -146,6 +150,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theNodeOfAClosingConnectionUsesTheStandbyConnectionAtOnce() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");
@@ -164,6 +170,8 @@ final class ComponentLossTest {
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void newStanzasWaitBehindUnconfirmedOnes() throws Exception {
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
@@ -237,6 +245,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void stanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
@@ -255,6 +265,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aLateErrorIsNotMistakenForADuplicate() throws Exception {
         alice.enable(true, 0);
         cluster.node(0).component("cb1").breakConnection();
@@ -269,6 +281,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void stanzasWaitForAComponentWhoseFirstNoticeOfDisconnectionIsLost() throws Exception {
         Peer first = cluster.node(0).component("cb1");
         cluster.log().stall(cluster.node(0).id);
@@ -286,6 +300,8 @@ final class ComponentLossTest {
 
     /** The server does not wait for a component that has closed its stream gracefully. */
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aCallBridgeThatEndsItsStreamIsGoneAtOnce() throws Exception {
         cluster.node(0).component("cb1").closeStream();
         cluster.settle();
@@ -328,6 +344,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void equallyNamedSequencesOfTwoBridgesAreIndependent() throws Exception {
         for (String name : List.of("cb1", "cb2")) {
             cluster.node(0).component(name).send(sequence("begin", "run", "0")).chat(alice.jid, name);
@@ -336,6 +354,8 @@ final class ComponentLossTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void invalidOrExcessSequenceRequestsAreRefused() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         for (Iq wrong :

@@ -25,8 +25,6 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The calls of a bridge outlive its active instance. That instance is on the first node, and Alice and Bob are on the others. */
-@Tag("slow")
-@Tag("selection")
 final class BridgeHandoverTest extends BridgeHandoverFixture {
     private static final Element REQUEST =
             Element.parse("<join xmlns='urn:trestle:calls:0' call='call' passcode='2468'/>");
@@ -97,6 +95,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aSuccessorThatFailsPassesTheCallsOn() throws Exception {
         takeOver("second");
         announce(alice);
@@ -116,6 +116,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void withoutAStandbyTheCallWaitsForTheNextInstance() throws Exception {
         release();
         pass(TIMEOUT_SECONDS - 10);
@@ -127,6 +129,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void withoutASuccessorTheCallEndsAtTheTimeout() throws Exception {
         release();
         pass(TIMEOUT_SECONDS);
@@ -135,6 +139,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"leaves", "goes offline", "is removed"})
+    @Tag("slow")
+    @Tag("selection")
     void aFormerParticipantDoesNotJoinAgain(String how) throws Exception {
         switch (how) {
             case "leaves" -> bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, seat(bob)));
@@ -147,6 +153,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aGuestsAdmissionAndJoinPrecedeWhatItHasSentMeanwhile() throws Exception {
         admit(bob);
         addStandby("second");
@@ -168,6 +176,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void theStanzasAlsoWaitForAProgramThatStartsSlowly() throws Exception {
         ConnectorLeases leases = new ConnectorLeases(cluster.node(0), cluster.timers);
         admit(bob);
@@ -184,6 +194,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aRefusedGuestIsNotJoinedAndDelaysTheOthersOnlyBriefly() throws Exception {
         admit(bob);
         takeOver("second");
@@ -195,6 +207,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aGuestThatArrivesAfterTheHandoverIsAdmittedFirst() throws Exception {
         Peer carol = cluster.node(1).client("carol", "desk");
         admit(carol);
@@ -213,6 +227,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
+    @Tag("selection")
     void aParticipantsNodeCanFailAtTheSameTime(boolean isTakenBack) throws Exception {
         pass(1);
         cluster.kill(cluster.node(1));
@@ -232,6 +248,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void presenceThatCannotBeKeptIsRefused() throws Exception {
         bob.send(presence(bob, status("x".repeat(50_000))))
                 .expectError(

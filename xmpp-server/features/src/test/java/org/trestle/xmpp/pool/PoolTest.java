@@ -32,8 +32,6 @@ import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The rules of a pool that its simulation does not reach: admissions, changes of the setting, limits and refusals. */
-@Tag("slow")
-@Tag("selection")
 final class PoolTest extends PoolFixture {
     PoolTest() throws Exception {}
 
@@ -60,6 +58,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void onlyTheOwnerDecidesAboutAGuestOfACallThatAUserHasStarted() throws Exception {
         startPool("a", "b");
         join(user("ann"), "room-7");
@@ -71,6 +71,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anInstanceThatIgnoresAnAdmissionGetsNoFurtherNewCall() throws Exception {
         startPool("a", "b");
         pass(4);
@@ -87,6 +89,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aGuestIsAdmittedAgainIfItsCallBeginsOnAnotherInstance() throws Exception {
         startPool("a", "b");
         TestCluster.await(cluster.node(0).accounts.add("guest@" + TestCluster.DOMAIN, "password", false));
@@ -106,6 +110,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aBridgeBecomesAPoolDuringACallAndKeepsItsStream() throws Exception {
         Instance first = new Instance("a", 0);
         join(user("ann"), "running");
@@ -127,6 +133,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void oneInstanceStaysActiveWhenThePoolIsTurnedOff() throws Exception {
         startPool("a", "b");
         setPool(false);
@@ -141,6 +149,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aPoolRefusesAConnectionWithoutAConnectorAndASeventeenthInstance() throws Exception {
         setPool(true);
         assertRefused(new Peer(cluster.loop(), Jid.of(BRIDGE)), "must connect through a connector");
@@ -152,6 +162,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void madeUpCallsUseUpOnlyTheShareOfTheirSender() throws Exception {
         shrinkState();
         startPool("a");
@@ -178,6 +190,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aCallEndsWithItsLastParticipantAlsoIfThatWasRemovedAndKeepsItsPresence() throws Exception {
         startPool("a", "b");
         Peer ann = user("ann");
@@ -245,6 +259,8 @@ final class PoolTest extends PoolFixture {
 
     @ParameterizedTest
     @EnumSource(CallPlacement.State.class)
+    @Tag("slow")
+    @Tag("selection")
     void anotherInstanceCannotRemoveAParticipantInAnyStateOfTheCall(CallPlacement.State state) throws Exception {
         startPool("a", "b");
         Peer ann = user("ann");
@@ -262,6 +278,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aReturningInstanceLosesItsFormerParticipantsAlsoIfANewCallBeginsFirst() throws Exception {
         startPool("a");
         join(user("ann"), "call");
@@ -281,6 +299,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aCallReturnsToAFormerOwnerThatAnswersItsDeparturesLate() throws Exception {
         TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
         startPool("a", "b");
@@ -308,6 +328,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aRequestFromAnInstancesOwnCallKeepsItsId() throws Exception {
         startPool("a", "b");
         Peer ann = user("ann");
@@ -325,6 +347,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void anInstanceIsShownAsActiveOnlyWhenItAcceptsCalls() throws Exception {
         startPool("a", "b");
         reportWorking(0);
@@ -337,6 +361,8 @@ final class PoolTest extends PoolFixture {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
     void aPoolThatHasOneInstanceLeftRaisesAnAlarmUnlessTheOtherWasDrained() throws Exception {
         startPool("a", "b");
         AlarmTracker.Source alarms = ConnectorAlarmSources.missingStandbys(pools);
