@@ -112,10 +112,7 @@ final class NodeCore {
                 access.callBridges,
                 runtime.settings,
                 services.changes,
-                new HttpsOrigin(
-                        config.node(),
-                        services.edges::origin,
-                        host -> services.keys.keys().forHost(host).certificate()),
+monitoring.diagnosis.origin(),
                 timers,
                 runtime.metrics,
                 runtime.random,

@@ -3,11 +3,14 @@ package org.trestle.node;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
+import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.reachability.admin.PublicHostnameChecks;
 import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
@@ -18,6 +21,7 @@ import org.trestle.operations.diagnostics.probe.PortProbe;
 import org.trestle.operations.dns.ClusterDnsTopologyProvider;
 import org.trestle.operations.dns.DnsCheck;
 import org.trestle.operations.dns.DnsCommands;
+import org.trestle.operations.dns.LinkHostResolver;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.config.NodeConfig;
@@ -34,36 +38,55 @@ final class NodeDiagnostics implements AutoCloseable {
 
     private final ExecutorService threads = BoundedExecutors.create("diagnosis", THREADS, MAX_QUEUED_TASKS);
     private final DnsCommands.Dependencies dns;
+    private final LinkHostResolver links;
     private final BridgeProbe probe;
     private final PortProbe portProbe;
     private final HostChecks hostChecks;
 
     NodeDiagnostics(
-            Cluster cluster,
-            ClusterWideSettingsStore settings,
-            NodeConfig config,
+            NodeOptions options,
+            NodeRuntime runtime,
+            XmppAndTurnWiring services,
             ActivityMonitor watch,
-            ClusterRelayRegistry relays,
-            LocalNodeSettingsManager changes,
-            DnsResolver resolver,
             CallBridges callBridges,
-            LoginJournal journal,
-            BridgeLoginRecoveryTracker resolvedRefusals,
-            BooleanSupplier serving) {
+            BridgeLoginRecoveryTracker resolvedRefusals) {
+        NodeConfig config = options.node();
+        Cluster cluster = runtime.cluster;
+        ClusterWideSettingsStore settings = runtime.settings;
+        DnsResolver resolver = services.resolver;
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
+        boolean hasProxies = !options.web().proxies().isEmpty()
+                || !options.web().balancers().networks().isEmpty()
+                || !options.xmpp().clientProxies().networks().isEmpty();
         ClusterDnsTopologyProvider topologySource =
-                new ClusterDnsTopologyProvider(cluster, settings, config.advertised(), relays::all);
-        DnsCheck check = new DnsCheck(topologySource, resolver, clusterQuery, threads);
-        this.dns = new DnsCommands.Dependencies(changes, resolver, topologySource, check, watch::bridgesConnected);
+                new ClusterDnsTopologyProvider(cluster, settings, config.advertised(), services.relays::all, () -> hasProxies || services.edges.origin() != null);
+        GuestPolicyStore guests = new GuestPolicyStore(cluster.tables());
+        this.links = new LinkHostResolver(
+                new HttpsOrigin(
+                        config.node(),
+                        services.edges::origin,
+                        host -> services.keys.keys().forHost(host).certificate()),
+                new LinkHostResolver.Dependencies(
+                        topologySource,
+                        resolver,
+                        (host, address) -> PublicHostnameChecks.leadsToCluster(
+                                cluster, host + ":" + config.node().webPort(), address),
+                        () -> guests.get().url() != null,
+                        runtime.timers,
+                        threads));
+        services.keys.onReload(links::refresh);
+        links.refresh();
+        DnsCheck check = new DnsCheck(topologySource, resolver, links, clusterQuery, threads);
+        this.dns = new DnsCommands.Dependencies(services.changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
-                cluster, settings, callBridges, journal, resolvedRefusals, resolver, clusterQuery, threads));
+                cluster, settings, callBridges, services.journal, resolvedRefusals, resolver, clusterQuery, threads));
         this.portProbe = new PortProbe(new PortProbe.Parts(
                 cluster,
                 clusterQuery,
                 resolver,
                 config.node().componentPort(),
                 config.node().sharedPort(),
-                serving,
+services.service::acceptsClients,
                 watch::bridgesConnected,
                 threads));
         this.hostChecks =
@@ -76,6 +99,10 @@ final class NodeDiagnostics implements AutoCloseable {
 
     DnsCommands.Dependencies dns() {
         return dns;
+    }
+
+    HttpsOrigin origin() {
+        return links.origin();
     }
 
     BridgeProbe probe() {
@@ -92,6 +119,7 @@ final class NodeDiagnostics implements AutoCloseable {
 
     @Override
     public void close() {
+        links.close();
         threads.shutdownNow();
     }
 }

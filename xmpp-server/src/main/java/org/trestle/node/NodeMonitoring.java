@@ -11,6 +11,7 @@ import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.operations.bridges.ServiceBacklogQuery;
+import org.trestle.operations.certificates.MisplacedCertificateCheck;
 import org.trestle.operations.clock.ClockAlarms;
 import org.trestle.operations.cluster.ClusterCertificateAlarms;
 import org.trestle.operations.diagnostics.alarms.BackgroundTaskAlarms;
@@ -99,6 +100,7 @@ final class NodeMonitoring {
                         new MixedVersionAlarms(cluster, timers::nanos),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
+new MisplacedCertificateCheck(cluster, config.node(), settings::domain, services.keys::own)::problems,
                                 services.turn::certificateProblems,
                                 services.domainFiles::problems,
                                 services.edges.certificates()::problems,
@@ -146,18 +148,7 @@ final class NodeMonitoring {
 
         watch = new ActivityMonitor(cluster, timers, new MeterReader(runtime.metrics), bridges, logBuffer);
 
-        diagnosis = new NodeDiagnostics(
-                cluster,
-                settings,
-                config,
-                watch,
-                services.relays,
-                services.changes,
-                services.resolver,
-                access.callBridges,
-                services.journal,
-                resolvedRefusals,
-                services.service::acceptsClients);
+        diagnosis = new NodeDiagnostics(options, runtime, services, watch, access.callBridges, resolvedRefusals);
         started.add("diagnosis", diagnosis);
         reachability = new ReachabilityCheckWiring(options, runtime, services, diagnosis.threads());
         scraper = scraper(config, runtime, services, alarms);

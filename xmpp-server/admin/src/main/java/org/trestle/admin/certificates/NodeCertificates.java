@@ -312,6 +312,6 @@ public final class NodeCertificates {
         String domain = domain();
         return domain == null || validator.host() != null
                 ? List.of()
-                : List.of(HostName.published(config.node().name(), domain));
+                : List.of(config.node().hostName(domain));
     }
 }

@@ -3,9 +3,13 @@ package org.trestle.admin.capability;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.admin.capability.HttpsOrigin.Destination;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.pki.TestCa;
@@ -14,6 +18,9 @@ final class HttpsOriginTest {
     @ParameterizedTest
     @CsvSource({
         "example.com, xmpp.example.com example.com, , example.com",
+        "example.com, example.com node1.example.com, , node1.example.com",
+        "example.com, node2.example.com node1.example.com, , node1.example.com",
+        "example.com, example.com *.example.com, , example.com",
         "example.com, example.com 192.0.2.1, , 192.0.2.1",
         "example.com, *.example.com xmpp.example.com, , xmpp.example.com",
         "example.com, *.example.com, , node1.example.com",
@@ -43,5 +50,34 @@ final class HttpsOriginTest {
         HttpsOrigin behindEdge = new HttpsOrigin(origin.node(), () -> "https://edge.example", host -> certificate);
         assertEquals("https://edge.example", behindEdge.certified(domain));
         assertEquals("https://" + expected + ":8443", behindEdge.ownCertified(domain));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // The certificate's names, those that lead to the cluster, those that lead elsewhere, and the host of the links.
+        "example.com node1.example.com, example.com node1.example.com, '', example.com",
+        "example.com node1.example.com, node1.example.com, example.com, node1.example.com",
+        "example.com node1.example.com, '', example.com node1.example.com, node1.example.com",
+        "example.com node1.example.com, '', example.com, example.com",
+        "example.com *.example.com, node1.example.com, '', node1.example.com",
+        "example.com *.example.com, example.com, '', example.com",
+        "example.com chat.example.com, chat.example.com, example.com, chat.example.com",
+        "example.com node2.example.com node1.example.com, node2.example.com node1.example.com, '', node1.example.com",
+        "example.com, node1.example.com, example.com, example.com"
+    })
+    void linksNameAHostThatLeadsToTheCluster(String certified, String here, String elsewhere, String expected) throws Exception {
+        X509Certificate certificate = TestCa.root("Test CA")
+                .issue(new TestCa.CertificateSpec("CN=node", certified.split(" ")))
+                .certificate();
+        Map<String, Destination> known = new HashMap<>();
+        Stream.of(here.split(" ")).forEach(host -> known.put(host, Destination.CLUSTER));
+        Stream.of(elsewhere.split(" ")).forEach(host -> known.put(host, Destination.ELSEWHERE));
+        AdvertisedAddress address = AdvertisedAddress.configured("192.0.2.1", "trestle.node.address");
+        HttpsOrigin origin = new HttpsOrigin(
+                new NodeConfig.Identity("node1", address, 5222, 5290, null, 8443, 5223, 0, 5269),
+                () -> null,
+                host -> certificate,
+                () -> known);
+        assertEquals("https://" + expected + ":8443", origin.certified("example.com"));
     }
 }

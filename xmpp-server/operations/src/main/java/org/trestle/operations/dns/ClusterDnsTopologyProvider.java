@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsResolver;
@@ -23,6 +24,7 @@ import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.operations.dns.ExpectedRecords.Relay;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Provides the current properties of the cluster that matter for DNS. */
@@ -31,17 +33,23 @@ public final class ClusterDnsTopologyProvider {
     private final ClusterWideSettingsStore settings;
     private final NodeConfig.Listen listen;
     private final Supplier<List<KnownRelay>> relays;
+    private final BooleanSupplier isProxied;
 
-    /** @param listen this node's ports; other nodes are assumed to use the same ones unless they announce theirs */
+    /**
+     * @param listen this node's ports; other nodes are assumed to use the same ones unless they announce theirs
+     * @param isProxied whether this node's clients arrive through a proxy or an edge
+     */
     public ClusterDnsTopologyProvider(
             Cluster cluster,
             ClusterWideSettingsStore settings,
             NodeConfig.Listen listen,
-            Supplier<List<KnownRelay>> relays) {
+            Supplier<List<KnownRelay>> relays,
+BooleanSupplier isProxied) {
         this.cluster = cluster;
         this.settings = settings;
         this.listen = listen;
         this.relays = relays;
+this.isProxied = isProxied;
     }
 
     /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
@@ -60,13 +68,18 @@ public final class ClusterDnsTopologyProvider {
         Set<String> domains = new LinkedHashSet<>(List.of(ascii(primary)));
         settings.domainNames().forEach(domain -> domains.add(ascii(domain)));
         List<Node> nodes = new ArrayList<>();
-        for (Peer peer : cluster.status().servers()) {
+        NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);
+        List<Peer> servers = cluster.status().servers();
+        // A single node shares its name with no other node, even if that name is its proxy's.
+        boolean isNamedAfterProxy = servers.size() == 1 && isProxied.getAsBoolean();
+        for (Peer peer : servers) {
             nodes.add(new Node(
                     peer.name(),
                     peer.client().host(),
                     peer.client().port(),
                     relay(peer),
-                    !site.isEmpty() && !site.equals(peer.placement().site())));
+                    !site.isEmpty() && !site.equals(peer.placement().site()),
+isNamedAfterProxy ? null : publicNames.unshared(peer.id())));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()

@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,13 +16,16 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.query.ClusterQuery;
+import org.xbill.DNS.Name;
 
 /** Checks the DNS records of this service from every node, because each host's resolvers may give different answers. */
 public final class DnsCheck {
@@ -39,6 +43,7 @@ public final class DnsCheck {
 
     private final ClusterDnsTopologyProvider topologySource;
     private final DnsResolver resolver;
+    private final LinkHostResolver links;
     private final ClusterQuery clusterQuery;
     private final Executor executor;
 
@@ -73,10 +78,12 @@ public final class DnsCheck {
     public DnsCheck(
             ClusterDnsTopologyProvider topologySource,
             DnsResolver resolver,
+LinkHostResolver links,
             ClusterQuery clusterQuery,
             Executor executor) {
         this.topologySource = topologySource;
         this.resolver = resolver;
+this.links = links;
         this.clusterQuery = clusterQuery;
         this.executor = executor;
         clusterQuery.register(
@@ -104,12 +111,18 @@ public final class DnsCheck {
     }
 
     private CompletionStage<List<DiagnosticFinding>> found(ClusterTopology topology) {
-        return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology))
-                .thenApplyAsync(
-                        survey -> DnsLinter.findings(
+        List<Name> linkHosts = links.candidates(topology).stream()
+                .filter(host -> !HostName.isAddress(host))
+                .map(DnsReply::name)
+                .toList();
+        return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology), linkHosts)
+                .thenCombineAsync(
+                        CompletableFuture.supplyAsync(() -> Optional.ofNullable(links.verify(topology)), executor),
+                        (survey, link) -> DnsLinter.findings(
                                 survey,
                                 ExpectedRecords.lines(topology),
-                                ClusterDnsTopologyProvider.addresses(topology, resolver)),
+                                ClusterDnsTopologyProvider.addresses(topology, resolver),
+                                link.orElse(null)),
                         executor);
     }
 

@@ -14,11 +14,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.HttpsOrigin.Destination;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.ResolverAddress;
 import org.trestle.feature.federation.admin.RemoteXmppServerResolver;
 import org.trestle.operations.dns.ExpectedRecords.SrvService;
 import org.trestle.operations.dns.ExpectedRecords.ZoneRecord;
+import org.trestle.operations.dns.LinkHostResolver.LinkHost;
+import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.DurationText;
@@ -63,11 +67,45 @@ final class DnsLinter {
      */
     static List<DiagnosticFinding> findings(
             SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
+        return findings(survey, lines, nodes, null);
+    }
+
+    /** @param link the host of this node's links, which the survey includes; null to check none */
+    static List<DiagnosticFinding> findings(
+            SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes, @Nullable LinkHost link) {
         DnsLinter lint = new DnsLinter(survey, lines, nodes);
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
+        if (link != null) {
+            lint.link(link);
+        }
         lint.found.addAll(lint.later);
         return lint.found.stream().distinct().toList();
+    }
+
+    private void link(LinkHost link) {
+        Name host = DnsReply.name(link.host());
+        List<DnsReply> replies = survey.hosts().getOrDefault(host, List.of());
+        if (reported.contains(host) || replies.stream().allMatch(reply -> dead.contains(reply.server()))) {
+            return;
+        }
+        String subject = "the links for invitations, uploads and calls name " + link.host();
+        String alternative = link.host().equals(link.ownName())
+                ? ""
+                : "install a certificate that includes " + link.ownName() + " and publish that name (\"dns expected\"), or ";
+        Set<InetAddress> addresses = survey.addresses(host);
+        if (replies.stream().noneMatch(DnsReply::answered)) {
+            unanswered(Set.of(), link.host());
+        } else if (addresses.isEmpty()) {
+            add(Set.of(), subject + ", which has no address", alternative + address(host));
+        } else if (!link.leadsToCluster()) {
+            add(
+                    Set.of(),
+                    subject + ", but this cluster does not answer at its address " + describe(addresses) + " on port "
+                            + link.port(),
+                    alternative + "correct the address of " + link.host() + "; if it is a proxy's or a NAT's, forward that "
+                            + "port to the nodes, or set trestle.node.web-port to the one that is forwarded");
+        }
     }
 
     private void service(SrvService wanted, List<List<DnsReply>> servers) {
@@ -80,7 +118,7 @@ final class DnsLinter {
                 .toList();
         if (answering.isEmpty()) {
             if (wanted.isNeeded()) {
-                unanswered(wanted, DnsReply.describe(wanted.owner()));
+                unanswered(wanted.functions(), DnsReply.describe(wanted.owner()));
             }
             return;
         }
@@ -136,10 +174,10 @@ final class DnsLinter {
         }
     }
 
-    private void unanswered(SrvService wanted, String name) {
+    private void unanswered(Set<HealthCheckCategory> functions, String name) {
         later.add(DiagnosticFinding.notVerified(
                 Layer.NAMES,
-                wanted.functions(),
+                functions,
                 "no resolver answered the queries for " + name,
                 "\"dns\" shows the resolvers of this node"));
     }
@@ -326,7 +364,7 @@ final class DnsLinter {
                     "name the host itself, or give " + DnsReply.describe(target) + " an address of its own");
         }
         if (replies.stream().noneMatch(DnsReply::answered)) {
-            unanswered(wanted, DnsReply.describe(target));
+            unanswered(wanted.functions(), DnsReply.describe(target));
         } else if (addresses.isEmpty()) {
             host(
                     target,

@@ -3,6 +3,7 @@ package org.trestle.operations.dns;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,7 +29,7 @@ final class ExpectedRecords {
     private static final List<String> SERVER_SERVICES = List.of("_xmpp-server._tcp.", "_xmpps-server._tcp.");
 
     private final Map<String, List<ZoneRecord>> byOwner = new LinkedHashMap<>();
-    private final Map<String, String> hosts = new LinkedHashMap<>();
+    private final Set<ZoneRecord> addresses = new LinkedHashSet<>();
 
     /**
      * The properties of a cluster that matter for DNS.
@@ -60,15 +61,17 @@ final class ExpectedRecords {
      * @param host the name or address at which clients reach the node
      * @param relay the node's TURN relay, or null while it runs none
      * @param isRemote whether it is outside the site whose clients read the records
+     * @param publicName the node's public name, or null if it has none or the name is a load balancer's
      */
     record Node(
             String name,
             String host,
             int clientPort,
             @Nullable Relay relay,
-            boolean isRemote) {
+            boolean isRemote,
+            @Nullable String publicName) {
         Node(String name, String host, int clientPort, @Nullable Relay relay) {
-            this(name, host, clientPort, relay, false);
+            this(name, host, clientPort, relay, false, null);
         }
 
         /** Returns the SRV priority of the node's main ports. Clients try lower values first. */
@@ -129,7 +132,7 @@ final class ExpectedRecords {
         for (Node node : topology.nodes()) {
             Relay relay = node.relay();
             if (relay != null) {
-                String target = created.target(node, relay.host(), "turn-", primary);
+                String target = created.relayTarget(node, relay, primary);
                 created.service("_turn._udp." + primary, node.priority(), relay.port(), target);
                 created.service("_turn._tcp." + primary, node.priority(), relay.port(), target);
                 if (relay.tlsPort() != 0) {
@@ -137,10 +140,7 @@ final class ExpectedRecords {
                 }
             }
         }
-        Stream<ZoneRecord> addresses = created.hosts.entrySet().stream()
-                .map(host ->
-                        new ZoneRecord(host.getValue(), host.getKey().indexOf(':') < 0 ? "A" : "AAAA", host.getKey()));
-        return Stream.concat(created.byOwner.values().stream().flatMap(List::stream), addresses)
+        return Stream.concat(created.byOwner.values().stream().flatMap(List::stream), created.addresses.stream())
                 .toList();
     }
 
@@ -154,14 +154,14 @@ final class ExpectedRecords {
         List<ZoneRecord> named = new ArrayList<>();
         for (Node node : topology.nodes()) {
             Relay relay = node.relay();
-            boolean isNamed = NetUtil.createByteArrayFromIpAddressString(node.host()) == null;
+            boolean isNamed = !HostName.isAddress(node.host()) && node.publicName() == null;
             if (relay != null && isNamed) {
-                named.add(new ZoneRecord(node.host() + ".", relay.host().contains(":") ? "AAAA" : "A", relay.host()));
+                named.add(address(node.host() + ".", relay.host()));
             }
             translated.add(
                     relay == null || isNamed
                             ? node
-                            : new Node(node.name(), relay.host(), node.clientPort(), relay, node.isRemote()));
+                            : new Node(node.name(), relay.host(), node.clientPort(), relay, node.isRemote(), node.publicName()));
         }
         ClusterTopology outside = new ClusterTopology(
                 topology.domains(),
@@ -186,13 +186,13 @@ final class ExpectedRecords {
                         "_xmpps-client._tcp." + domain,
                         node.priority() + 5,
                         topology.sharedPort(),
-                        target(node, node.host(), "", primary));
+target(node, primary));
             }
         }
     }
 
     private void service(String owner, int port, Node node, String primary) {
-        service(owner, node.priority(), port, target(node, node.host(), "", primary));
+        service(owner, node.priority(), port, target(node, primary));
     }
 
     private void service(String owner, int priority, int port, String target) {
@@ -201,19 +201,32 @@ final class ExpectedRecords {
     }
 
     /**
-     * Returns the SRV target for a host. An SRV target must be a name, so for a host that has only an IP address, a
-     * name is generated from the node's name.
+     * Returns the SRV target for a node, and adds its address record. A node whose address is a host name has a record already, which
+     * also serves the internal network.
      */
-    private String target(Node node, String host, String prefix, String domain) {
-        if (NetUtil.createByteArrayFromIpAddressString(host) == null) {
-            return host + ".";
+    private String target(Node node, String domain) {
+        if (!HostName.isAddress(node.host())) {
+            return node.host() + ".";
         }
-        return hosts.computeIfAbsent(host, address -> prefix + label(node.name()) + "." + domain + ".");
+        String target = HostName.ofNode(node.name(), node.publicName(), node.host(), domain) + ".";
+        addresses.add(address(target, node.host()));
+        return target;
     }
 
-    private static String label(String name) {
-        String first = name.toLowerCase(Locale.ROOT).split("\\.", 2)[0];
-        return HostName.problem(first) == null ? first : "xmpp" + Integer.toHexString(name.hashCode());
+    private String relayTarget(Node node, Relay relay, String domain) {
+        if (!HostName.isAddress(relay.host())) {
+            return relay.host() + ".";
+        }
+        if (relay.host().equals(node.host())) {
+            return target(node, domain);
+        }
+        String target = "turn-" + HostName.ofNode(node.name(), null, relay.host(), domain) + ".";
+        addresses.add(address(target, relay.host()));
+        return target;
+    }
+
+    private static ZoneRecord address(String owner, String address) {
+        return new ZoneRecord(owner, address.contains(":") ? "AAAA" : "A", address);
     }
 
     /** Returns the services that clients look up and the ports that their records may name. */

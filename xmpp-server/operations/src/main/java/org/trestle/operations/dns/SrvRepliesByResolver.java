@@ -29,6 +29,11 @@ record SrvRepliesByResolver(Map<SrvService, List<List<DnsReply>>> services, Map<
     private static final int QUERIES_PER_RESOLVER = 4;
 
     static CompletionStage<SrvRepliesByResolver> of(DnsResolver resolver, List<SrvService> wanted) {
+        return of(resolver, wanted, List.of());
+    }
+
+    /** @param otherHosts the hosts to resolve besides the targets and the domains */
+    static CompletionStage<SrvRepliesByResolver> of(DnsResolver resolver, List<SrvService> wanted, List<Name> otherHosts) {
         Map<SrvService, CompletionStage<List<List<DnsReply>>>> pendingReplies = new LinkedHashMap<>();
         for (SrvService service : wanted) {
             Name name = DnsReply.name(service.owner());
@@ -44,12 +49,12 @@ record SrvRepliesByResolver(Map<SrvService, List<List<DnsReply>>> services, Map<
         }
         return all(pendingReplies)
                 .thenCompose(services ->
-                        all(hosts(resolver, services)).thenApply(hosts -> new SrvRepliesByResolver(services, hosts)));
+                        all(hosts(resolver, services, otherHosts)).thenApply(hosts -> new SrvRepliesByResolver(services, hosts)));
     }
 
     private static Map<Name, CompletionStage<List<DnsReply>>> hosts(
-            DnsResolver resolver, Map<SrvService, List<List<DnsReply>>> services) {
-        Set<Name> targets = new LinkedHashSet<>();
+            DnsResolver resolver, Map<SrvService, List<List<DnsReply>>> services, List<Name> otherHosts) {
+        Set<Name> targets = new LinkedHashSet<>(otherHosts);
         services.values()
                 .forEach(servers ->
                         servers.forEach(tries -> records(tries).forEach(record -> targets.add(record.getTarget()))));

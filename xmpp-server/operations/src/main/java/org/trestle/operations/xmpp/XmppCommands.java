@@ -315,7 +315,7 @@ public final class XmppCommands {
         return cluster.status().peers().stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .findFirst()
-                .map(peer -> HostName.published(peer.name(), domain))
+                .map(peer -> HostName.ofNode(peer.name(), null, peer.client().host(), domain))
                 .orElse(null);
     }
 

@@ -53,8 +53,8 @@ final class DnsLinterTest {
     @Test
     void theRecordsForASiteSendItsClientsToItsNodesFirst() {
         List<ExpectedRecords.Node> nodes = List.of(
-                new ExpectedRecords.Node("a", "a.example.com", 5222, null, false),
-                new ExpectedRecords.Node("b", "b.example.com", 5222, null, true));
+                new ExpectedRecords.Node("a", "a.example.com", 5222, null, false, null),
+                new ExpectedRecords.Node("b", "b.example.com", 5222, null, true, null));
         assertEquals(
                 List.of(
                         "0 1 5222 a.example.com.",
@@ -66,6 +66,32 @@ final class DnsLinterTest {
                         .filter(line -> line.owner().startsWith("_xmpps-client."))
                         .map(ExpectedRecords.ZoneRecord::data)
                         .toList());
+    }
+
+    @Test
+    void theRecordsUseThePublicNameOfANode() {
+        ExpectedRecords.Relay relay = new ExpectedRecords.Relay("203.0.113.2", 3478, 0);
+        ClusterTopology site = new ClusterTopology(
+                List.of("example.com"),
+                List.of(
+                        new Node("vm-1", "10.61.7.1", 5222, null, false, "chat1.example.net"),
+                        new Node("vm-2", "vm-2.internal", 5222, relay, false, "chat2.example.net")),
+                5223,
+                0,
+                8443);
+        assertEquals(
+                List.of("0 1 5222 chat1.example.net.", "0 1 5222 vm-2.internal.", "chat1.example.net. 10.61.7.1", "turn-vm-2.example.com. 203.0.113.2"),
+                clientRecords(ExpectedRecords.lines(site)));
+        assertEquals(
+                List.of("0 1 5222 chat1.example.net.", "0 1 5222 chat2.example.net.", "chat1.example.net. 10.61.7.1", "chat2.example.net. 203.0.113.2"),
+                clientRecords(ExpectedRecords.publicLines(site)));
+    }
+
+    private static List<String> clientRecords(List<ExpectedRecords.ZoneRecord> lines) {
+        return lines.stream()
+                .filter(line -> line.type().equals("A") || line.owner().startsWith("_xmpp-client."))
+                .map(line -> (line.type().equals("A") ? line.owner() + " " : "") + line.data())
+                .toList();
     }
 
     @Test

@@ -10,12 +10,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.ResolverAddress;
 import org.trestle.admin.dns.ZoneRecordFormat;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.settings.LocalDnsSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
@@ -112,8 +115,12 @@ public final class FakeZones {
             Cluster cluster, ClusterWideSettingsStore settings, LocalNodeSettingsManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
-        ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(cluster, settings, listen, List::of);
-        DnsCheck check = new DnsCheck(sites, resolver, new ClusterQuery(cluster), Runnable::run);
+        ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false);
+        AdvertisedAddress address = AdvertisedAddress.configured("10.61.7.1", "trestle.node.address");
+        LinkHostResolver links = new LinkHostResolver(
+                new HttpsOrigin(new NodeConfig.Identity("xmpp1", address, 5222, 5290, null, 8443, 5223, 0, 5269), () -> null, host -> null),
+                new LinkHostResolver.Dependencies(sites, resolver, (host, at) -> false, () -> false, new SimTimers(), Runnable::run));
+        DnsCheck check = new DnsCheck(sites, resolver, links, new ClusterQuery(cluster), Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> bridgesConnected);
     }
 

@@ -60,6 +60,11 @@ public record NodeConfig(
             return new NodeAddress(address.host(), clientPort);
         }
 
+        /** Returns this node's name in DNS records, certificates and links. */
+        public String hostName(String domain) {
+            return HostName.ofNode(name, publicName, address.host(), domain);
+        }
+
         /** Returns the current address for other nodes. */
         public NodeAddress cluster() {
             return new NodeAddress(address.host(), clusterPort);

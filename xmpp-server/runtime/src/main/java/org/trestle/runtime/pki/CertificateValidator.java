@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.net.TlsHandshakeSelfTest;
+import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.NodeConfig;
 
 /**
@@ -21,10 +22,9 @@ public record CertificateValidator(
         ServerTls.Provider tls, @Nullable String host) {
 
     public static CertificateValidator of(NodeConfig config) {
-        String host = Objects.requireNonNullElse(
-                config.node().publicName(), config.node().client().host());
         return new CertificateValidator(
-                config.tlsProvider(), NetUtil.createByteArrayFromIpAddressString(host) == null ? host : null);
+                config.tlsProvider(),
+                HostName.configured(config.node().publicName(), config.node().client().host()));
     }
 
     /**

@@ -43,6 +43,16 @@ public final class NodePublicHostnameStore {
         }
     }
 
+    /** Returns the public name of a node, or null if it has none or shares it with another node, as behind a load balancer. */
+    public @Nullable String unshared(NodeId node) {
+        String name = of(node);
+        return name == null
+                        || cluster.status().servers().stream()
+                                .anyMatch(peer -> !peer.id().equals(node) && name.equals(of(peer.id())))
+                ? null
+                : name;
+    }
+
     /**
      * Writes this node's public name to the replicated table each time the node starts serving. A null name removes the
      * node's row.

@@ -135,8 +135,7 @@ public final class EdgeService implements AutoCloseable {
     }
 
     /**
-     * Returns the host name of each node. For a node without a valid configured host name, this is the name that the
-     * {@code dns expected} command proposes.
+     * Returns the host name of each node. A public name does not count, because it may lead to an edge by design.
      */
     private List<String> innerNames() {
         String domain = settings.domain();
@@ -145,7 +144,7 @@ public final class EdgeService implements AutoCloseable {
             if (HostName.problem(peer.client().host()) == null) {
                 names.add(peer.client().host());
             } else if (domain != null) {
-                names.add(HostName.published(peer.name(), domain));
+                names.add(HostName.ofNode(peer.name(), null, peer.client().host(), domain));
             }
         }
         return names;

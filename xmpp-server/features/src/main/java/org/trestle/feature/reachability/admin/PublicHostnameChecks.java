@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsResolver;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
@@ -20,6 +21,7 @@ import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
+import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -98,12 +100,7 @@ public final class PublicHostnameChecks implements Subsystem {
                     check.description() + ", according to this node's resolvers",
                     check.remedy()));
         }
-        CallJoinPageHostCheck check = new CallJoinPageHostCheck(
-                parts.cluster().status().peers().stream()
-                        .map(peer -> ReachabilityReportStore.identity(peer.id()))
-                        .collect(Collectors.toSet()),
-                trust,
-                STEP_TIMEOUT);
+        CallJoinPageHostCheck check = check(parts.cluster(), trust);
         List<DiagnosticFinding> found = new ArrayList<>();
         for (InetAddress address : addresses) {
             if (isPublicAddressOfNode(address)) {
@@ -123,6 +120,24 @@ public final class PublicHostnameChecks implements Subsystem {
             }
         }
         return found;
+    }
+
+    private static CallJoinPageHostCheck check(Cluster cluster, ServerCertificateTrustCheck trust) {
+        return new CallJoinPageHostCheck(
+                cluster.status().peers().stream()
+                        .map(peer -> ReachabilityReportStore.identity(peer.id()))
+                        .collect(Collectors.toSet()),
+                trust,
+                STEP_TIMEOUT);
+    }
+
+    /** Returns whether a member answers an HTTPS request for {@code host:port} that is sent to this address. Blocks. */
+    public static boolean leadsToCluster(Cluster cluster, String hostAndPort, InetAddress address) {
+        return check(cluster, new ServerCertificateTrustCheck(List.of()))
+                        .at(hostAndPort, address)
+                        .get(0)
+                        .outcome()
+                == CheckOutcome.VERIFIED;
     }
 
     /** Returns whether the node itself, and not a proxy on its host, listens at the name's port. */

@@ -14,6 +14,7 @@ import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 
 /** Selects the DNS names of the cluster's ACME certificate. All names are in lower-case ASCII. Thread-safe. */
@@ -61,10 +62,10 @@ public final class AcmeDnsNameSelector {
                     .filter(name -> !settings.domainNames().contains(name))
                     .forEach(found::add);
             NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);
-            cluster.status()
-                    .servers()
-                    .forEach(peer -> found.add(Objects.requireNonNullElse(
-                            publicNames.of(peer.id()), peer.client().host())));
+            cluster.status().servers().stream()
+                    .map(peer -> HostName.configured(publicNames.of(peer.id()), peer.client().host()))
+                    .filter(Objects::nonNull)
+                    .forEach(found::add);
             found.stream()
                     .filter(name -> !isAddress(name) && !isInternal(name))
                     .forEach(name -> names.add(SubjectAltNames.ascii(name)));
