@@ -71,7 +71,7 @@ final class PermissionChannelBindHandler {
             return;
         }
         if (at < 0 || number < TurnFraming.FIRST_CHANNEL || number > TurnFraming.LAST_CHANNEL) {
-            answers.refuse(request, RelayRefusal.BAD_REQUEST, "a peer and a channel of 0x4000 to 0x4FFF are needed");
+            answers.refuse(request, RelayRefusal.BAD_REQUEST, "a peer and a channel of 0x4000 to 0x7FFF are needed");
             return;
         }
         long policyVersion = dependencies.peers().version();

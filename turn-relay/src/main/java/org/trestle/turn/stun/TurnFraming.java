@@ -13,7 +13,13 @@ public final class TurnFraming {
     public static final int STUN_HEADER = 20;
     public static final int CHANNEL_HEADER = 4;
     public static final int FIRST_CHANNEL = 0x4000;
-    public static final int LAST_CHANNEL = 0x4fff;
+
+    /**
+     * The last channel of RFC 5766, whose clients are still in use. RFC 8656 ends at 0x4FFF, so that a client can receive other
+     * protocols on the same socket. For the relay, the whole range is unambiguous: STUN and DTLS begin with a lower byte, and a shared
+     * TCP port identifies a connection by its first message, which is STUN.
+     */
+    public static final int LAST_CHANNEL = 0x7fff;
 
     /**
      * The result of {@link #frameLength} for bytes that are neither STUN nor ChannelData. The caller should close the
@@ -34,9 +40,9 @@ public final class TurnFraming {
         return first <= LAST_CHANNEL ? CHANNEL_HEADER + padded(length) : NOT_TURN;
     }
 
-    /** Whether a first byte begins ChannelData of RFC 8656 (0x40 to 0x4F). */
+    /** Whether a first byte begins ChannelData (0x40 to 0x7F). */
     public static boolean isChannelData(int firstByte) {
-        return (firstByte & 0xf0) == 0x40;
+        return (firstByte & 0xc0) == 0x40;
     }
 
     /** {@code length} rounded up to a multiple of four. */

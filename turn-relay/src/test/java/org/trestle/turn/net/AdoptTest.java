@@ -39,7 +39,9 @@ import org.trestle.base.address.TransportAddress;
  */
 @EnabledOnOs(OS.LINUX)
 final class AdoptTest {
-    private static final int CHANNEL = 0x4000;
+    /** A channel of RFC 5766 whose bytes are "PO", with which an HTTP request could begin on the shared port. */
+    private static final int CHANNEL = 0x504f;
+
     private static final byte[] NOT_TURN = "this is not TURN".getBytes(StandardCharsets.US_ASCII);
     private static final MultiThreadIoEventLoopGroup GROUP =
             new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());

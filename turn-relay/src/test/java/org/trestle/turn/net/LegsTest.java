@@ -28,7 +28,9 @@ import org.trestle.turn.stun.StunMethod;
 @EnabledOnOs(OS.LINUX)
 final class LegsTest {
 
-    private static final int CHANNEL = 0x4001;
+    /** The last channel of RFC 5766, which is outside the range of RFC 8656. */
+    private static final int CHANNEL = 0x7fff;
+
 
     private static TestKeys keys;
     private static TestRelay relay;

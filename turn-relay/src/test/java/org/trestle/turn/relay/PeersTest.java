@@ -166,11 +166,10 @@ final class PeersTest {
     }
 
     @Test
-    void channelsAre0x4000To0x4FFF() {
+    void channelsHaveTheRangeOfRfc5766() {
         assertEquals(400, client.bind(0x3fff, PEER).error());
-        assertEquals(400, client.bind(0x5000, PEER).error());
-        assertEquals(400, client.bind(0x7fff, PEER).error());
-        assertTrue(client.bind(0x4fff, PEER).isSuccess());
+        assertEquals(400, client.bind(0x8000, PEER).error());
+        assertTrue(client.bind(0x7fff, PEER).isSuccess());
         assertTrue(client.bind(0x4000, OTHER).isSuccess());
         assertEquals(
                 400,

@@ -121,7 +121,6 @@ class ConversationIT {
                     "1",
                     "-c",
                     "-y",
-                    "-s",
                     "-p",
                     String.valueOf(relay.port()),
                     relay.host());

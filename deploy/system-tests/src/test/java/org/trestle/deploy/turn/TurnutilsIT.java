@@ -24,10 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.support.Programs;
 import org.trestle.deploy.support.TurnProcess;
 
-/**
- * Runs coturn's clients against the relay. They use Send indications ({@code -s}), because this version picks channel
- * numbers up to 0x7FFF as in RFC 5766, and RFC 8656 forbids most of those.
- */
+/** Runs coturn's clients against the relay. They pick channel numbers from the range of RFC 5766, up to 0x7FFF. */
 @Tag("system")
 final class TurnutilsIT {
     private static final String CLIENT = "turnutils_uclient";
@@ -77,7 +74,7 @@ final class TurnutilsIT {
                 .filter(option -> !option.isEmpty())
                 .toList());
         int port = command.contains("-S") ? relay.tlsPort() : relay.port();
-        command.addAll(List.of("-u", user, "-n", "1", "-m", "1", "-c", "-y", "-s", "-p", Integer.toString(port)));
+        command.addAll(List.of("-u", user, "-n", "1", "-m", "1", "-c", "-y", "-p", Integer.toString(port)));
         if (!command.contains("-W")) {
             command.addAll(List.of("-w", password));
         }
@@ -88,7 +85,7 @@ final class TurnutilsIT {
     /** The modes run concurrently, because the client spends most of its time waiting. */
     @Test
     void relaysBetweenTwoClientsInEachMode() throws Exception {
-        List<String> modes = new ArrayList<>(List.of("", "-t", "-t -S", "-T", "-N", "-W " + TurnProcess.KEY));
+        List<String> modes = new ArrayList<>(List.of("", "-t", "-t -S", "-T", "-s", "-N", "-W " + TurnProcess.KEY));
         if (relay.ipv6()) {
             modes.add("-x");
         }
