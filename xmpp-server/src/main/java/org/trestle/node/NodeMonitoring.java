@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import java.time.Instant;
 import java.util.List;
 import org.trestle.admin.alarm.AlarmCollector;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -7,6 +8,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.feature.last.InterruptedSessionRecorder;
 import org.trestle.feature.turn.checks.RelayAlarms;
 import org.trestle.feature.turn.external.ExternalTurnAlarms;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
@@ -88,6 +90,11 @@ final class NodeMonitoring {
         CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
         timeline =
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
+        Instant previousEnd = timeline.previousEnd();
+        if (previousEnd != null) {
+            started.add("the logouts of interrupted sessions", new InterruptedSessionRecorder(
+                    cluster, access.accounts, runtime.cluster::interruptedAccounts, previousEnd, timers, runtime.metrics));
+        }
         StarvationMonitor starvation = StarvationMonitor.start(config.node().name(), timers, runtime.metrics);
         started.add("starvation monitor", starvation);
         restarts = new RestartMonitor(cluster, timers);

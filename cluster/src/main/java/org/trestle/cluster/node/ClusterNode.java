@@ -88,6 +88,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     private final SiteRecoveryCommands siteRecovery;
     private final ExecutorService files;
     private final ClockSynchronizer time;
+    private final InterruptedSessionTracker interruptedSessions;
     private final CertificateRenewer certificates;
     private final @Nullable ClusterFormation formation;
     private volatile boolean closed;
@@ -106,6 +107,8 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
                 .declaredOnly();
         this.host = host;
         this.files = files;
+        this.interruptedSessions = new InterruptedSessionTracker(host.directory());
+        host.directory().listen(interruptedSessions);
         this.time = new ClockSynchronizer(
                 clock, this, this::voters, new ClockFile(components.settings().data(), clock, files)::save);
         host.beforeJoining(time::reset);
@@ -223,6 +226,11 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
                 .toList();
     }
 
+    /** Returns the accounts whose last session ended with this node's previous process. Call it only after the node has served. */
+    public Set<String> interruptedAccounts() {
+        return interruptedSessions.finish(self());
+    }
+
     private CompletionStage<ClusterNode> begin() {
         time.start();
         certificates.start();
@@ -232,6 +240,7 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
                 components.files().execute(host::settled);
             }
         });
+        host.whenServing().thenRun(this::interruptedAccounts);
         host.announceAddress();
         scheduleMembershipCheck();
         scheduleLocating();

@@ -3,16 +3,23 @@ package org.trestle.feature.last;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.LastSeen;
+import org.trestle.cluster.api.Change;
 import org.trestle.feature.support.IqRequester;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -150,6 +157,33 @@ final class LastActivityTest {
         cluster.timers.advance(Duration.ofSeconds(15));
         assertEquals(1, cluster.node(2).tables.rows(TABLE).size());
         assertEquals(1, writes.get());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // The stored login and logout, and the expected logout, in seconds from a crash. The node starts at 3600.
+        "-100, -500, 0",
+        "5, -500, 5",
+        "-100, 8, 8",
+        "-100, 3601, 0",
+        "3601, 3602, 3602"
+    })
+    void aSessionThatACrashInterruptedEndsAtTheCrash(long login, long logout, long expected) throws Exception {
+        TestCluster.Node node = cluster.node(0);
+        Instant crash = cluster.timers.now().minusSeconds(3600).truncatedTo(ChronoUnit.MILLIS);
+        String bob = "bob@" + SERVER;
+        Change.Builder change = Change.of();
+        new LastSeen(crash.plusSeconds(login), crash.plusSeconds(logout)).write(change, bob);
+        node.tables.commit(change.build());
+        cluster.settle();
+        InterruptedSessionRecorder recorder = new InterruptedSessionRecorder(
+                node, node.accounts, () -> Set.of(bob, "deleted@" + SERVER), crash, cluster.timers, new SimpleMeterRegistry());
+        try (recorder) {
+            cluster.timers.advance(Duration.ofSeconds(15));
+            cluster.settle();
+        }
+        assertEquals(crash.plusSeconds(expected), LastSeen.of(node.tables, bob).logout());
+        assertEquals(1, node.tables.rows(TABLE).size());
     }
 
     @Test

@@ -55,6 +55,7 @@ public final class Journal implements AutoCloseable {
     private final JournalRecorder recorder;
     private final AtomicBoolean waiting = new AtomicBoolean();
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
+    private volatile @Nullable Instant previousEnd;
     private volatile boolean closed;
     private volatile boolean writeFailed;
 
@@ -91,6 +92,11 @@ public final class Journal implements AutoCloseable {
         recorder.begin();
     }
 
+    /** Returns when this node's previous process was last known to run, or null if there was none. */
+    public @Nullable Instant previousEnd() {
+        return previousEnd;
+    }
+
     void begin() {
         subscriptions.add(cluster.onServing(now -> {
             // Discard the local journal if this node has just joined a cluster, which is the case if it has peers and
@@ -113,6 +119,7 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             Instant last = Files.getLastModifiedTime(file).toInstant();
+            previousEnd = last;
             store.add(StringRowJsonCodec.decode(Files.readAllBytes(file)));
             String self = cluster.self().value();
             for (JournalEntry entry : store.all()) {
