@@ -122,6 +122,7 @@ final class Node implements AutoCloseable {
                     services.domainFiles.renew(services.changes.current());
                     services.xmpp.renew();
                 },
+                runtime.timers,
                 runtime.metrics);
         started.add("certificate reloading", certificates);
         Runnable reloadOptions = options.reloadTask(core.optionsCheck);
