@@ -10,6 +10,7 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ImportPreview;
 import org.trestle.auth.accounts.ImportReport;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
@@ -109,7 +110,18 @@ public final class UserCommands {
     }
 
     private Confirmation passwd(ConsoleRequest request) throws ConsoleException, IOException {
-        bareJid(request.argument(0));
+        String jid = bareJid(request.argument(0));
+        String name = jid.substring(0, jid.indexOf('@'));
+        if (!accounts.exists(jid)
+                && OperatorAccountStore.list(cluster.tables()).stream().anyMatch(operator -> operator.name().equals(name))) {
+            ReadBarrier.await(cluster, request);
+            if (!accounts.exists(jid)) {
+                throw new ConsoleException(
+                        ErrorCategory.MISSING,
+                        "there is no user " + jid + ", but " + name + " is an operator account; change its password with \"user passwd "
+                                + name + "\"");
+            }
+        }
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.appliedEverywhere(
                 cluster,
