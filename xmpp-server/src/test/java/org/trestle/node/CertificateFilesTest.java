@@ -41,6 +41,7 @@ import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiDirectory.Role;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFile;
+import org.trestle.runtime.pki.PkiFileResolvingTerminal;
 import org.trestle.runtime.pki.TestCa;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;
 import org.trestle.runtime.pki.TestCa.Issued;
@@ -102,6 +103,16 @@ final class CertificateFilesTest {
         shown.setLength(0);
         succeeds("pki inspect turn/fullchain.pem");
         assertTrue(shown.toString().contains("turn.example.com"), shown.toString());
+    }
+
+    @Test
+    void aKeyOnTheNodeIsNotSoughtInADirectoryThatTheNodeCannotEnter() throws Exception {
+        succeeds("pki csr server CN:example.com");
+        hidden = "root.crt"; // Below a file, as below /root, the node cannot tell whether a file exists.
+        Terminal terminal = new PkiFileResolvingTerminal(new Operator(), node.files());
+        assertEquals(node.files().path("server.key").toString(), terminal.localPath("server.key"));
+        write("server.key", new byte[1]);
+        assertEquals(new Operator().localPath("server.key"), terminal.localPath("server.key"));
     }
 
     @Test

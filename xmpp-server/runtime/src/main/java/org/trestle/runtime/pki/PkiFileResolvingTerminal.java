@@ -96,9 +96,8 @@ public record PkiFileResolvingTerminal(Terminal terminal, PkiDirectory area, Fil
      */
     @Override
     public @Nullable String localPath(String name) {
-        String own = terminal.localPath(name);
-        if (!area.has(name) || (own != null && !Files.notExists(Utf8Input.path(own)))) {
-            return own;
+        if (!area.has(name) || operatorHas(name)) {
+            return terminal.localPath(name);
         }
         try {
             return area.path(name).toString();
@@ -120,5 +119,15 @@ public record PkiFileResolvingTerminal(Terminal terminal, PkiDirectory area, Fil
     @Override
     public @Nullable String suppliedSecret(String option) throws ConsoleException {
         return terminal.suppliedSecret(option);
+    }
+
+    /** Asks the operator's side, because the node may have no access to the operator's directory. */
+    private boolean operatorHas(String name) {
+        try {
+            terminal.file(name);
+            return true;
+        } catch (IOException | ConsoleException missing) {
+            return false;
+        }
     }
 }
