@@ -70,7 +70,7 @@ final class NodeAuthentication {
                 cluster.tables(),
                 derivation,
                 timers::now,
-                ServedDomains.only(() -> served(settings, config)),
+                ServedDomains.only(() -> served(settings, config)).withPrimary(settings::domain),
                 cleanup.names());
         started.add(
                 "cleanup of guests' rights",

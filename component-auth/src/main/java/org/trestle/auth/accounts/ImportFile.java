@@ -26,6 +26,9 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
     private static final Pattern LINE_BREAK = Pattern.compile("\\R");
     private static final Pattern SEPARATOR = Pattern.compile("[,;\t]");
 
+    /** A name without a domain. The Windows form, in which a domain precedes a backslash, is not one. */
+    private static final Pattern LOCAL_PART = Pattern.compile("[^@/\\\\\\s]+");
+
     /** One account to import, with its prepared bare JID and password. */
     record Entry(int line, String jid, String password) {
         @Override
@@ -160,9 +163,15 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
     }
 
     private static Entry account(CsvRow row, AccountColumns columns, ServedDomains domains) {
-        String jid = jid(row.field(columns.address()));
+        String name = TextDecoder.trim(row.field(columns.address()));
+        String primary = domains.primary();
+        boolean isLocalPart = primary != null && LOCAL_PART.matcher(name).matches() && !name.equalsIgnoreCase(primary);
+        // A name beside an address is the password in a row whose columns are swapped.
+        boolean mayComplete = columns.allowsLocalParts() && !isServed(row.field(columns.password()), domains);
+        String jid = jid(isLocalPart && mayComplete ? name + "@" + primary : name);
         if (jid == null) {
-            throw new IllegalArgumentException("field " + (columns.address() + 1) + " is no user@domain");
+            throw new IllegalArgumentException("field " + (columns.address() + 1) + " is no user@domain"
+                    + (isLocalPart && !columns.allowsLocalParts() ? "; names without a domain need the heading jid,password" : ""));
         }
         if (!domains.serves(jid)) {
             throw new IllegalArgumentException(domains.notServedMessage());

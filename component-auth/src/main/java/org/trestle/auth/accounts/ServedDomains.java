@@ -9,17 +9,29 @@ import org.jspecify.annotations.Nullable;
 /** The domains in which accounts may be added. They are looked up at each use. */
 public final class ServedDomains {
     /** Allows every domain. */
-    public static final ServedDomains ANY = new ServedDomains(null);
+    public static final ServedDomains ANY = new ServedDomains(null, () -> null);
 
     private final @Nullable Supplier<? extends Collection<String>> domains;
+    private final Supplier<@Nullable String> primary;
 
-    private ServedDomains(@Nullable Supplier<? extends Collection<String>> domains) {
+    private ServedDomains(@Nullable Supplier<? extends Collection<String>> domains, Supplier<@Nullable String> primary) {
         this.domains = domains;
+        this.primary = primary;
     }
 
     /** Allows only the supplied domains. */
     public static ServedDomains only(Supplier<? extends Collection<String>> domains) {
-        return new ServedDomains(domains);
+        return new ServedDomains(domains, () -> null);
+    }
+
+    /** Returns the same domains, with a primary one, to which the names without a domain belong. */
+    public ServedDomains withPrimary(Supplier<@Nullable String> domain) {
+        return new ServedDomains(domains, domain);
+    }
+
+    @Nullable
+    String primary() {
+        return primary.get();
     }
 
     /** Returns whether this server serves the domain of the bare JID. */

@@ -32,7 +32,8 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
      */
     public static AccountColumns of(List<CsvRow> rows, Predicate<String> isServed) {
         int index = headingIndex(rows);
-        if (index < 0) {
+        // A single line such as "bob,secret" is a user.
+        if (index < 0 || (rows.size() == 1 && !namesAnAddressColumn(rows.get(0)))) {
             return withoutHeading(rows, isServed);
         }
         CsvRow heading = rows.get(index);
@@ -47,6 +48,18 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
         int address = addressColumn(heading, table, password, isServed);
         requireMatchingLoginNames(heading, table, address, isServed);
         return new AccountColumns(heading, address, password);
+    }
+
+    /**
+     * Returns whether the address column may hold names without a domain. That needs a column that is certainly meant for accounts,
+     * because any word, such as a password or a department, could be a name.
+     */
+    public boolean allowsLocalParts() {
+        if (heading == null) {
+            return address == 0;
+        }
+        String name = ColumnNames.of(heading).get(address);
+        return ColumnNames.JID.contains(name) || ColumnNames.USER.contains(name);
     }
 
     /** Returns whether a row is the heading or a repetition of it, as in exports that were concatenated. */
@@ -104,12 +117,12 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             }
         }
         CsvRow first = rows.get(0);
-        if (!hasAddress(first) && rows.stream().anyMatch(AccountColumns::hasAddress)) {
+        if (!hasAddress(first) && rows.stream().anyMatch(row -> row.field(0).contains("@") || row.fields().stream().anyMatch(isServed))) {
             throw first.error() != null
                     ? new IllegalArgumentException(
                             "line " + first.line() + ", which may be the heading, cannot be read: " + first.error())
-                    : noPasswordColumn("line " + first.line()
-                            + " contains no address, so it is read as a heading, but it names no password column");
+                    : new IllegalArgumentException("line " + first.line()
+                            + " contains no address, so it is read as a heading, but it names no password column; if it is a user, put the line jid,password above it, and otherwise give the column of passwords the heading \"password\"");
         }
         int address = Math.max(0, new CsvTable(List.of(), rows).columnMatchingMost(isServed));
         long wide = rows.stream().filter(row -> row.fields().size() > 2).count();
@@ -179,7 +192,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                     throw new IllegalArgumentException("columns " + (column + 1) + " and " + (address + 1)
                             + " of the heading in line " + heading.line()
                             + " could both name the accounts, and they differ in line " + row.line()
-                            + "; give the heading \"jid\" to the right one, and write its values as user@domain");
+                            + "; give the heading \"jid\" to the right one");
                 }
             }
         }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An import never takes a password or an address from the wrong field. In the files below, ~ is a line break. */
 final class ImportAmbiguityTest {
-    private static final ServedDomains DOMAINS = ServedDomains.only(() -> Set.of("x"));
+    private static final ServedDomains DOMAINS = ServedDomains.only(() -> Set.of("x")).withPrimary(() -> "x");
 
     private static ImportFile read(String text) throws AccountException {
         return ImportFile.read(text.replace('~', '\n').getBytes(StandardCharsets.UTF_8), DOMAINS);
@@ -95,7 +95,10 @@ final class ImportAmbiguityTest {
             bob@x,two~jid,password~al@x,one                           | above the heading in line 2
             al@x,one~bob@x,al@x                                       | both fields are addresses
             al@x,one~#bob@x,two                                       | CSV has no comments
-            al@x,one~bob,secret                                       | field 1 is no user@domain
+            al@x,one~Bob Berg,two                                     | field 1 is no user@domain
+            al@x,one~CORP\\bob,two                                    | field 1 is no user@domain
+            al@x,one~two,bob@x                                        | field 1 is no user@domain
+            Email,Password~al@x,one~none,two                          | need the heading jid,password
             al@x,one~bob@x,#NAME?                                     | error value
             al@x;one~bob@x;1,23457E+11                                | rounded
             al@x,one~bob@x,="007"                                     | formula
@@ -118,6 +121,20 @@ final class ImportAmbiguityTest {
     @ValueSource(strings = {"007", "#1-fan", "=a+b", "$1$2$3", "1E5", "p@ss", "SÃO", "*star*", "password"})
     void unusualPasswordsAreKept(String password) throws Exception {
         assertEquals(List.of("bob@x " + password), accounts(read("bob@x," + password)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            bob,secret                     | bob@x secret
+            Bob,one~al,p@ss                | bob@x one, al@x p@ss
+            al@x,one~bob,secret            | al@x one, bob@x secret
+            jid,password~bob,one           | bob@x one
+            Password;Name;Login~one;B;bob  | bob@x one
+            """)
+    void aNameWithoutADomainIsInThePrimaryOne(String text, String expected) throws Exception {
+        ImportFile file = read(text);
+        assertEquals(List.of(), file.errors());
+        assertEquals(expected, String.join(", ", accounts(file)));
     }
 
     @Test

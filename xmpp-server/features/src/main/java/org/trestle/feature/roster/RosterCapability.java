@@ -12,7 +12,7 @@ public final class RosterCapability {
             .featureBefore(CarbonsFeature.class, RosterFeature::new)
             .commands(
                     RosterImportCommands::definitions,
-                    node -> new RosterImportCommands(node.cluster(), node.accounts()))
+                    node -> new RosterImportCommands(node.cluster(), node.accounts(), node::primaryDomain))
             .helpAfter("xmpp user end-access")
             .table("of-account.shared-contacts", CONFIGURATION)
             .table("of-account.rosters", CONFIGURATION)

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.csv.ColumnNames;
@@ -25,6 +26,7 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ProgressReporter;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp user import-contacts} command, which imports rosters for users who migrate from another server. */
@@ -45,10 +47,12 @@ public final class RosterImportCommands {
 
     private final Cluster cluster;
     private final Accounts accounts;
+    private final Supplier<@Nullable String> primaryDomain;
 
-    public RosterImportCommands(Cluster cluster, Accounts accounts) {
+    public RosterImportCommands(Cluster cluster, Accounts accounts, Supplier<@Nullable String> primaryDomain) {
         this.cluster = cluster;
         this.accounts = accounts;
+        this.primaryDomain = primaryDomain;
     }
 
     public static List<CommandDefinition<RosterImportCommands, ?>> definitions() {
@@ -119,7 +123,7 @@ public final class RosterImportCommands {
             if (row.field(column).isEmpty() || (column != first && !isContact(table, column))) {
                 continue;
             }
-            if (!(Jid.parse(TextDecoder.trim(row.field(column))) instanceof BareJid jid)) {
+            if (!(Jid.parse(UserNameArguments.complete(row.field(column), primaryDomain.get())) instanceof BareJid jid)) {
                 return "field " + (column + 1) + " is not of the form user@domain";
             }
             if (accounts.status(jid.toString()).isGuest()) {
