@@ -14,13 +14,10 @@ import org.trestle.testing.GeneratedPage;
 final class LimitOptionSections {
     private LimitOptionSections() {}
 
-    /** @param committed the present file, in whose order the options stay */
-    static List<String> generate(String committed) {
-        String sections = committed.substring(committed.indexOf("\n  rates {"));
+    static List<String> generate() {
         List<Limit> limits = Capabilities.limits().stream()
                 .filter(Limit::hasGeneratedOption)
-                .sorted(Comparator.comparingInt(
-                        limit -> GeneratedPage.positionIn(sections, "\n    " + limit.id() + " = ")))
+                .sorted(Comparator.comparing(Limit::id))
                 .toList();
         return List.of(
                 """

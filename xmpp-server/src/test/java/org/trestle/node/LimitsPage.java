@@ -92,7 +92,7 @@ final class LimitsPage {
                 .map(mib -> new HeapPlan(mib << 20))
                 .toList();
         page.row("Budget", "Limits", "Set by", "MiB of a heap of 256 MiB", "512 MiB", "1 GiB", "4 GiB");
-        page.rowsInCommittedOrder(Capabilities.budgets().stream()
+        page.sortedRows(Capabilities.budgets().stream()
                 .map(resource -> Stream.concat(
                                 Stream.of("`" + resource.id() + "`", resource.description(), setting(resource)),
                                 plans.stream().map(plan -> mebibytes(resource.heapBytes(plan))))
@@ -110,7 +110,7 @@ final class LimitsPage {
                 `rate_refused_total`, and raises the alarm `limitReached`, which names the setting.
                 """);
         page.row("Set by", "Counted", "Burst", "Refill time", "At the limit");
-        page.rowsInCommittedOrder(Capabilities.rates().stream()
+        page.sortedRows(Capabilities.rates().stream()
                 .map(rate -> new String[] {
                     setting(rate),
                     rate.description(),

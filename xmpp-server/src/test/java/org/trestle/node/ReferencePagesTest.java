@@ -178,7 +178,7 @@ final class ReferencePagesTest {
                 .findFirst()
                 .orElseThrow();
         String expected = Files.readString(file);
-        List<String> sections = new ArrayList<>(LimitOptionSections.generate(expected));
+        List<String> sections = new ArrayList<>(LimitOptionSections.generate());
         Capabilities.declarations().forEach(capability -> sections.addAll(capability.optionSections()));
         for (String section : sections) {
             String opening = section.lines()
@@ -274,7 +274,7 @@ final class ReferencePagesTest {
                 `about` identifies the affected node, call bridge or certificate, `words` is the description and `cure` is the remedy.
                 """);
         page.row("Type", "Meaning");
-        page.rowsInCommittedOrder(Capability.alarmsOf(Capabilities.declarations()).stream()
+        page.sortedRows(Capability.alarmsOf(Capabilities.declarations()).stream()
                 .map(alarm -> new String[] {"`" + alarm.type() + "`", alarm.meaning()})
                 .toList());
         page.verify();

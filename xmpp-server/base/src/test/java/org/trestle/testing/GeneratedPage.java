@@ -64,21 +64,11 @@ public final class GeneratedPage {
         return this;
     }
 
-    /**
-     * Adds rows in the order that they have in the committed page, and then the new ones. A row is recognized by its first
-     * cell, so it keeps its place when its declaration moves.
-     */
-    public void rowsInCommittedOrder(List<String[]> rows) throws IOException {
-        String committed = Files.exists(file) ? Files.readString(file) : "";
+    /** Adds rows in the alphabetical order of their cells, ignoring code marks, so that a row keeps its place when its declaration moves. */
+    public void sortedRows(List<String[]> rows) {
         rows.stream()
-                .sorted(Comparator.comparingInt(cells -> positionIn(committed, "\n| " + escape(cells[0]) + " |")))
+                .sorted(Comparator.comparing(cells -> String.join("\n", cells).replace("`", "")))
                 .forEach(this::row);
-    }
-
-    /** Returns where a text begins in another, or the end if it is absent. */
-    public static int positionIn(String committed, String part) {
-        int position = committed.indexOf(part);
-        return position < 0 ? committed.length() : position;
     }
 
     /** Escapes what Markdown would interpret in running text, such as a placeholder in angle brackets. */
