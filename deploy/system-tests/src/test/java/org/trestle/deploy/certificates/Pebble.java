@@ -70,10 +70,6 @@ final class Pebble implements AutoCloseable {
         dns.start(names, Path.of(file("log")));
         ProcessBuilder pebble = new ProcessBuilder("pebble", "-strict", "-config", file("json"), "-dnsserver", at(2));
         pebble.environment().put("PEBBLE_VA_NOSLEEP", "1");
-        pebble.environment()
-                .put(
-                        "PEBBLE_WFE_NONCEREJECT",
-                        "0"); // Pebble would otherwise reject nonces at random; AcmeTest covers that deterministically.
         ca.start(pebble, Path.of(file("log")));
         dns.awaitPort(new InetSocketAddress(HOST, port + 2));
         ca.awaitPort(new InetSocketAddress(HOST, port));
