@@ -2,6 +2,7 @@ package org.trestle.deploy.bench;
 
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -103,6 +104,18 @@ public final class Results {
     /** Returns how many times each server was measured. */
     public int rounds() {
         return Integer.parseInt(facts.getOrDefault(ROUNDS, "1"));
+    }
+
+    /** Returns how many samples the cells have, such as "3" or "1 to 3". A workload can take several samples in one round. */
+    public String sampleCounts() {
+        IntSummaryStatistics counts = rows.values().stream()
+                .flatMap(row -> row.samples().values().stream())
+                .mapToInt(List::size)
+                .summaryStatistics();
+        if (counts.getCount() == 0) {
+            return "0";
+        }
+        return counts.getMin() + (counts.getMin() == counts.getMax() ? "" : " to " + counts.getMax());
     }
 
     /**

@@ -34,7 +34,7 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 record SizeWorkload(String title, TrestleXmppServer cluster, int seconds) implements Workload<TrestleXmppServer> {
     private static final int ROOM_SIZE = 5;
     private static final int PARALLEL_ARRIVALS = 20;
-    private static final int DEPARTMENTS_AT_ONCE = 20;
+    static final int DEPARTMENTS_AT_ONCE = 20;
     private static final int SECONDS_PER_MESSAGE = 60;
     private static final int MIN_RATE = 20;
 
