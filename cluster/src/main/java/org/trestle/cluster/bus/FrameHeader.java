@@ -23,8 +23,7 @@ record FrameHeader(long sender, long receiver, int lane, long number, boolean ur
     /**
      * A flag in the {@code lane} field that marks an acknowledgement as "processed" instead of "received". A frame is
      * acknowledged twice. The first acknowledgement says that it has arrived. The second has this flag, and says that
-     * the frames which the receiver sent as a result have been acknowledged too. Older releases ignore a flagged
-     * acknowledgement, because they read it as meant for an unknown event loop.
+     * the frames which the receiver sent as a result have been acknowledged too.
      */
     static final int PASSED = 1 << 15;
 

@@ -13,7 +13,7 @@ import org.trestle.cluster.transport.PeerTransport;
 /**
  * Reports this node's applied index to the members that wait for it. Reports are sent only on request, because each
  * report wakes a thread on both nodes and most entries, such as room messages, have no member waiting for them. A
- * member that runs an older release never sends a request, so it receives every update.
+ * member receives every update until its first request in an epoch.
  */
 final class AppliedIndexReporter {
     private static final String APPLIED = "applied";

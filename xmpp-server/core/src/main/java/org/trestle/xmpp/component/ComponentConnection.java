@@ -30,7 +30,7 @@ import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
- * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
+ * One connection of a component. Both the active connection and spare connections may send. Stanzas must be from the
  * component's own domain, and those without a {@code to} address are for the server.
  */
 final class ComponentConnection extends Endpoint implements StanzaWrittenListener, ConnectorSessions.Connection {

@@ -41,7 +41,7 @@ import org.trestle.protocol.jid.Jid;
 public final class ConnectorLeases {
     public static final String TABLE = "connector-leases";
 
-    /** The standby connections of one address. A component's instance has two. */
+    /** The connections that the standby instances of one address may have. A component's instance has two. */
     static final int MAX_STANDBYS = 32;
 
     /** Beyond this number of rows, a service account's row is deleted with its session. The limits of sessions bound the rest. */

@@ -32,8 +32,8 @@ record QueuedStanza(
     private static final String RESENT = "resent-";
 
     /**
-     * Returns this stanza for a new owner that has no replica of its queue. That owner may have seen much later numbers of
-     * the stanza's sequence, and release 1.1 would drop it as too old, so it gets a sequence of its own that names the original one.
+     * Returns this stanza for a new owner that has no replica of its queue. The stanza gets a sequence of its own that
+     * names the original one, so that the owner still detects a duplicate, and knows that later presence may have overtaken it.
      *
      * @param round tells this resending of a queue apart from others
      */

@@ -6,9 +6,9 @@ import org.trestle.base.budget.Principal;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
- * Assigns the sequence numbers by which a link's owner detects duplicates. An owner of release 1.1 drops a stanza whose number is far
- * below the highest one of the same sequence. Stanzas that can overtake each other on their way into the link's queue
- * must therefore belong to different sequences. Not thread-safe.
+ * Assigns the sequence numbers by which a link's owner detects duplicates. Stanzas that can overtake each other on their
+ * way into the link's queue belong to different sequences, which tells {@link LatePresenceCorrector} that their order is uncertain.
+ * Not thread-safe.
  */
 final class StanzaSequence {
     private final String id;

@@ -179,8 +179,8 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Returns the numbers of the stanza that is being received. Below feature level 9, a stanza for a service has none,
-     * because the node on which the stream resumes might not use them.
+     * Returns the numbers of the stanza that is being received. Until the stream's journal is replicated, a stanza for a
+     * service has none, because the node on which the stream resumes might not use them.
      */
     StreamPosition position(String senderId, boolean toAccounts) {
         InboundJournalWriter writer = journal;

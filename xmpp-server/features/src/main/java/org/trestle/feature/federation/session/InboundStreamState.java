@@ -8,8 +8,8 @@ import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 /**
  * What a node needs to resume another server's stream. Counts wrap around, so they are compared by subtraction.
  *
- * @param epoch increases with each connection that carries stanzas. It is 0 while only the handled count is replicated,
- *     as it is below feature level 9. A stanza's number is then its position.
+ * @param epoch increases with each connection that carries stanzas. It is 0 for a stream without a journal: a new one, or
+ *     one of which only the handled count is known. A stanza's number is then its position.
  * @param sequenceId the ID within which the numbers identify stanzas
  * @param handled the handled count (XEP-0198 4)
  * @param received the position of the last stanza that was added to the journal
