@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.architecture.ArchitectureRules;
 import org.trestle.base.budget.Limit;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.node.Capabilities;
 import org.trestle.testing.Repository;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -60,6 +62,18 @@ final class ArchitectureTest {
             "route",
             "component",
             "feature");
+
+    /** Periodic tasks and the handling of failures, which need more than the members: the leader, or the cause of a failure. */
+    private static final Set<String> RARE_STATUS_READERS = Set.of(
+            "ClusterRelayRegistry.announce",
+            "FutureDateRepair.step",
+            "DomainWorker.run",
+            "PostgresArchiveStorage.work",
+            "RoutingAndSessionWiring.fencedError",
+            "SessionReplicator.checkQuorum",
+            "StoreMaintenance.expire",
+            "UploadMaintenance.isLeader",
+            "UploadRepairer.aliveNodes");
 
     private ArchitectureRules rules;
 
@@ -181,6 +195,26 @@ final class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(Endpoint.class, ClientSession.class));
+    }
+
+    /** The status is built anew for each call, so code that runs for a stanza, a session or a room reads the members' view. */
+    @Test
+    void stanzaPathsDoNotBuildTheClusterStatus() {
+        rules.holds(noClasses()
+                .that()
+                .resideInAnyPackage(packages("xmpp server feature store"))
+                .and()
+                .resideOutsideOfPackage("..admin..")
+                .and()
+                .haveNameNotMatching(".*(Commands|Diagnostics|Resource)")
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "Cluster.status() is the target, and not Cluster.members()",
+                        access -> access.getTargetOwner().isAssignableTo(Cluster.class)
+                                && access.getName().equals("status")
+                                && !RARE_STATUS_READERS.contains(
+                                        access.getOriginOwner().getSimpleName() + "."
+                                                + access.getOrigin().getName()))));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -80,7 +81,27 @@ public interface Cluster {
 
     NodeRpc rpc();
 
+    /** Builds the whole status, for commands and reports. Code that handles stanzas uses {@link #members}. */
     ClusterStatus status();
+
+    /**
+     * Returns the members, and which of them are up. They are those that {@link #status} would report at this moment, also
+     * within a listener. A node returns the same object until something in it changes, without a lock or an allocation.
+     */
+    default MemberView members() {
+        ClusterStatus status = status();
+        return new MemberView(status.self(), status.peers());
+    }
+
+    /** Returns the time since the last contact with a member: zero for this node, and null if there was none. */
+    default @Nullable Duration sinceHeard(NodeId member) {
+        for (ClusterStatus.Peer peer : status().peers()) {
+            if (peer.id().equals(member)) {
+                return peer.lastHeard();
+            }
+        }
+        return null;
+    }
 
     /** Reports the current state to {@code listener} before returning, and every cluster event afterwards. */
     default ListenerRegistration observe(ClusterListener listener) {

@@ -604,9 +604,9 @@ public final class Liveness implements AutoCloseable {
      * itself could report that there is no quorum although all members are up.
      */
     public boolean up(NodeId member) {
-        Duration since = sinceHeard(member);
-        Duration within = serving ? lease.lease() : lease.ping().multipliedBy(PINGS_TO_BE_UP);
-        return since != null && since.compareTo(within) < 0 && !pings.gone(member);
+        long lastContact = pings.lastHeard(member);
+        long withinNanos = serving ? lease.lease().toNanos() : lease.ping().toNanos() * PINGS_TO_BE_UP;
+        return lastContact != 0 && timers.nanos() - lastContact < withinNanos && !pings.gone(member);
     }
 
     /** Returns whether a member was heard from within the lease, and has neither exited nor ended its epoch itself. */

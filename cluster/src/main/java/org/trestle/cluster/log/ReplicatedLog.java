@@ -64,6 +64,11 @@ public interface ReplicatedLog {
 
     LogStatus status();
 
+    /** Returns {@link LogStatus#members}. A node's log returns the same list until they change, and allocates nothing. */
+    default List<LogStatus.Member> members() {
+        return status().members();
+    }
+
     /**
      * Registers a listener for every change of leader, term or membership, and for every applied batch. It must not
      * block.

@@ -36,6 +36,7 @@ import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.LogEnd;
 import org.trestle.cluster.api.MachineRecovery;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
@@ -220,9 +221,9 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     }
 
     private List<NodeId> voters() {
-        return status().peers().stream()
-                .filter(ClusterStatus.Peer::voting)
-                .map(ClusterStatus.Peer::id)
+        return members().all().stream()
+                .filter(MemberView.Member::voting)
+                .map(MemberView.Member::id)
                 .toList();
     }
 
@@ -376,6 +377,16 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         ClusterStatus status = host.status();
         HistoryFork rivals = status.fork() == null ? siteRecovery.forkWithRivals(status) : null;
         return rivals == null ? status : status.withCopies(rivals, status.clones());
+    }
+
+    @Override
+    public MemberView members() {
+        return host.memberView();
+    }
+
+    @Override
+    public @Nullable Duration sinceHeard(NodeId member) {
+        return host.sinceHeard(member);
     }
 
     @Override

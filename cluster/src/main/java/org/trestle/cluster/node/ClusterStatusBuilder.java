@@ -14,6 +14,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.HistoryFork;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.liveness.Liveness;
@@ -119,7 +120,8 @@ final class ClusterStatusBuilder {
         return log.leader() == null ? NodeRole.CANDIDATE : NodeRole.FOLLOWER;
     }
 
-    private static List<Peer> peers(
+    /** Whatever a {@link MemberView} takes from the result must be among the sources of the member's {@link MemberViewCache}. */
+    static List<Peer> peers(
             ClusterNodeDependencies components, LocalClusterMember localMember, LogStatus log, NodeId self) {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
@@ -139,7 +141,7 @@ final class ClusterStatusBuilder {
     private static Peer self(
             ClusterNodeDependencies components, @Nullable LocalClusterMember localMember, NodeId self, boolean voting) {
         ClusterSettings settings = components.settings();
-        boolean up = localMember == null || !localMember.liveness().isWithdrawn();
+        boolean up = localMember == null || localMember.isUp(self);
         boolean stalled = localMember != null && localMember.diskStalls().isStalled(self);
         return new Peer(
                 self,
@@ -159,8 +161,7 @@ final class ClusterStatusBuilder {
     private static Peer peer(LocalClusterMember localMember, NodeId id, boolean voting) {
         AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
         Liveness liveness = localMember.liveness();
-        // A member with another history cannot be part of a quorum, however recently it was heard from.
-        boolean up = liveness.up(id) && !localMember.log().divergences().containsKey(id);
+        boolean up = localMember.isUp(id);
         Duration sinceContact = liveness.sinceHeard(id);
         if (member == null) {
             NodeAddress unknownAddress = new NodeAddress("unknown", 1);

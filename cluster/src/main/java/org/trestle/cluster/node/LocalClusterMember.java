@@ -20,6 +20,7 @@ import org.trestle.cluster.api.Clone;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.DialFailure;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -84,6 +85,7 @@ final class LocalClusterMember {
     private final NodeUpAnnouncer announcer;
     private final AddressSwapGuard swapGuard;
     private final MemberLocator locator;
+    private final MemberViewCache memberView;
     private final StateNearlyFullLogger alarm;
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private final AtomicBoolean refreshing = new AtomicBoolean();
@@ -146,6 +148,17 @@ final class LocalClusterMember {
                 components.timers().on(control),
                 control,
                 components.loop());
+        memberView = new MemberViewCache(
+                identity.node(),
+                () -> ClusterStatusBuilder.peers(components, this, log.status(), identity.node()),
+                this::isUp,
+                List.of(
+                        log::members,
+                        components.state()::members,
+                        components.state()::memberRowsVersion,
+                        components::settings,
+                        guard::lastKnownPlacements,
+                        liveness::serving));
         SiteTopology topology = new SiteTopology(
                 identity.node(),
                 settings.placement(),
@@ -470,8 +483,18 @@ final class LocalClusterMember {
     /** Returns a member's placement. The tables of a node that has started without a quorum may not have it. */
     Placement placementOf(NodeId member) {
         Placement recorded = components.state().placementOf(member);
-        Placement stored = guard.lastKnownPlacement(member);
+        Placement stored = guard.lastKnownPlacements().getOrDefault(member, Placement.NONE);
         return liveness.serving() || stored.equals(Placement.NONE) ? recorded : stored;
+    }
+
+    /** See {@link org.trestle.cluster.api.ClusterStatus.Peer#up}. */
+    boolean isUp(NodeId member) {
+        // A member with another history cannot be part of a quorum, however recently it was heard from.
+        return member.equals(self()) ? !liveness.isWithdrawn() : liveness.up(member) && !log.hasDiverged(member);
+    }
+
+    MemberView memberView() {
+        return memberView.get();
     }
 
     Liveness liveness() {

@@ -34,6 +34,7 @@ import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StateOnDisk;
@@ -360,6 +361,20 @@ final class LocalJoinLeaveOperations implements JoinLeaveNodeOperations, Certifi
     @Override
     public ClusterStatus status() {
         return ClusterStatusBuilder.of(components, currentMember, self(), notice, gate.reason());
+    }
+
+    MemberView memberView() {
+        LocalClusterMember now = currentMember;
+        return now == null ? new MemberView(self(), status().peers()) : now.memberView();
+    }
+
+    @Nullable
+    Duration sinceHeard(NodeId member) {
+        LocalClusterMember now = currentMember;
+        if (member.equals(self())) {
+            return Duration.ZERO;
+        }
+        return now == null ? null : now.liveness().sinceHeard(member);
     }
 
     @Override

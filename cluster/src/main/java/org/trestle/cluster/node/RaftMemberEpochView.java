@@ -15,7 +15,7 @@ record RaftMemberEpochView(NodeId self, ReplicatedLog log, ClusterState state) i
     @Override
     public Collection<NodeId> members() {
         List<NodeId> ids = new ArrayList<>();
-        for (LogStatus.Member member : log.status().members()) {
+        for (LogStatus.Member member : log.members()) {
             ids.add(member.id());
         }
         if (!ids.contains(self)) {

@@ -205,7 +205,14 @@ final class AtomixLog implements ReplicatedLog {
                 topology,
                 new AppendPipeline(raft, topology, timers),
                 new EarlyCommitNotifier(raft, topology, commitNotifier, handler::settled));
-        view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
+        view = new LogStatusBuilder(
+                raft,
+                handler,
+                clock,
+                replica,
+                new RaftMemberList(raft.getCluster(), link::retired),
+                leadershipTransfer,
+                timers);
         link.attach(raft, history, lightweightHeartbeats::flushNanos, handler::serve);
         loss.attach(raft);
         // Run the command timeouts on a client event loop. A timeout completes the command's future, and the callbacks
@@ -540,6 +547,11 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public LogStatus status() {
         return view.status();
+    }
+
+    @Override
+    public List<LogStatus.Member> members() {
+        return view.memberList().get();
     }
 
     @Override

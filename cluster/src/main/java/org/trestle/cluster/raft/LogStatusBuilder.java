@@ -3,10 +3,7 @@ package org.trestle.cluster.raft;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.List;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.log.LogStatus;
 
@@ -19,7 +16,7 @@ record LogStatusBuilder(
         RaftMessageDispatcher handler,
         QuorumContactTracker clock,
         DeduplicatingStateMachine replica,
-        RaftMessageSender link,
+        RaftMemberList memberList,
         LeadershipTransfer leadershipTransfer,
         Timers timers) {
 
@@ -36,19 +33,7 @@ record LogStatusBuilder(
                 position + behind,
                 position,
                 clock.quorumHeard(self, members, timers.nanos()),
-                listed(members, self),
+                memberList.get(),
                 leadershipTransfer.transferredTerm());
-    }
-
-    private List<LogStatus.Member> listed(Collection<RaftMember> members, MemberId self) {
-        List<LogStatus.Member> all = new ArrayList<>(members.size());
-        for (RaftMember member : members) {
-            if (!link.retired() || !member.memberId().equals(self)) {
-                all.add(new LogStatus.Member(
-                        MemberIds.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE));
-            }
-        }
-        all.sort(Comparator.comparing(LogStatus.Member::id));
-        return all;
     }
 }

@@ -302,6 +302,11 @@ public final class ClusterState implements StateMachine {
         return Sites.decode(tables.table(ClusterRow.TABLE).get(Sites.key(member)));
     }
 
+    /** Returns an object that is replaced whenever a row about the members changes, such as a placement. */
+    public Object memberRowsVersion() {
+        return tables.table(ClusterRow.TABLE);
+    }
+
     /** Like {@link #memberRowsChange(NodeId, long, Placement)}, for a member without a site label. */
     public @Nullable Change memberRowsChange(NodeId member, long bytes) {
         return memberRowsChange(member, bytes, Placement.NONE);

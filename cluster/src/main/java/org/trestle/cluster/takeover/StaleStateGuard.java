@@ -117,7 +117,7 @@ public final class StaleStateGuard implements AutoCloseable {
         openedNanos = timers.nanos();
         allowedUntilNanos = openedNanos;
         vouchesUntilNanos = openedNanos;
-        placements = PlacementFile.read(directory);
+        placements = Map.copyOf(PlacementFile.read(directory));
         severalSites = hasSeveralSites(placements);
         diverged = Files.exists(directory.resolve(DIVERGED_FILE));
         TakeoverNotice stored = TakeoverNotice.read(directory);
@@ -180,7 +180,7 @@ public final class StaleStateGuard implements AutoCloseable {
         if (!serving || closed || current.equals(placements)) {
             return;
         }
-        placements = current;
+        placements = Map.copyOf(current);
         severalSites = hasSeveralSites(current);
         files.execute(() -> {
             try {
@@ -193,9 +193,9 @@ public final class StaleStateGuard implements AutoCloseable {
         });
     }
 
-    /** Returns the member's placement at the time when this node last served. */
-    public Placement lastKnownPlacement(NodeId member) {
-        return placements.getOrDefault(member, Placement.NONE);
+    /** Returns the placements at the time when this node last served. A change replaces the map. */
+    public Map<NodeId, Placement> lastKnownPlacements() {
+        return placements;
     }
 
     /** Returns whether a member has had another history, and the members have not all been together since. */

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.DiskCondition;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -106,6 +107,7 @@ public final class SimulatedMember implements Cluster {
     private final PeerTransportNodeBus bus;
     private final UnacknowledgedFrameStore held;
     private final ClockSynchronizer time;
+    private final MemberViewCache memberView;
     private final RaftSuspension raftSuspension = new RaftSuspension();
 
     /** Opens the member's log. Must be called on its control thread. */
@@ -119,6 +121,8 @@ public final class SimulatedMember implements Cluster {
         Timers controlTimers = environment.timers.on(environment.control);
         Path data = Path.of("simulated", self().value());
         state.recordSink(records);
+        memberView =
+                new MemberViewCache(self(), this::peers, this::isUp, List.of(state::members, state::memberRowsVersion));
         serving = new NodeAvailabilityTracker(environment.loop);
         ApplyBarrier barrier = new Barrier();
         tables = new StateMachineTables(state, this::log, barrier).withCatalog(TestTables.CATALOG);
@@ -264,9 +268,11 @@ public final class SimulatedMember implements Cluster {
                         environment.loop);
     }
 
-    @Override
-    public ClusterStatus status() {
-        LogStatus status = log.status();
+    private boolean isUp(NodeId member) {
+        return member.equals(self()) ? !isWithdrawn() : liveness.up(member);
+    }
+
+    private List<ClusterStatus.Peer> peers() {
         List<ClusterStatus.Peer> peers = new ArrayList<>();
         for (MemberRecord member : state.members()) {
             boolean isSelf = member.id().equals(self());
@@ -276,7 +282,7 @@ public final class SimulatedMember implements Cluster {
                     member.cluster(),
                     member.client(),
                     true,
-                    isSelf ? !isWithdrawn() : liveness.up(member.id()),
+                    isUp(member.id()),
                     isSelf ? Duration.ZERO : liveness.sinceHeard(member.id()),
                     diskStalls.isStalled(member.id()),
                     state.placementOf(member.id()),
@@ -284,9 +290,20 @@ public final class SimulatedMember implements Cluster {
                     null,
                     stuckThreads.stuckThreadOf(member.id())));
         }
+        return peers;
+    }
+
+    @Override
+    public MemberView members() {
+        return memberView.get();
+    }
+
+    @Override
+    public ClusterStatus status() {
+        LogStatus status = log.status();
         NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
         return new ClusterStatus(
-                self(), true, role, status.term(), status.leader(), null, null, status.commitIndex(), peers);
+                self(), true, role, status.term(), status.leader(), null, null, status.commitIndex(), peers());
     }
 
     @Override

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.HandshakeResult;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.DomainJid;
@@ -178,15 +178,15 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
         HandshakeResult authentication = names.callBridges().check(name, streamId, digest);
         if (!(authentication instanceof HandshakeResult.Accepted)) {
-            ClusterStatus status = cluster.status();
+            MemberView members = cluster.members();
             String explanation = authentication.description();
             noteUnauthenticated(stream, domain, explanation);
             reportRefusal(
                     stream,
                     domain,
                     authentication.label(),
-                    explanation + (explanation.endsWith(".") ? "" : ".") + " Nodes agree: " + status.votersUp() + "/"
-                            + status.voters() + ".");
+                    explanation + (explanation.endsWith(".") ? "" : ".") + " Nodes agree: " + members.votersUp() + "/"
+                            + members.voters() + ".");
             return refused(StreamError.Condition.NOT_AUTHORIZED, null);
         }
         if (connector != null && connector.isContested()) {

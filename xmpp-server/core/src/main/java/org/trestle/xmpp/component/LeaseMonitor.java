@@ -373,7 +373,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
     }
 
     private boolean isUp(NodeId node) {
-        return cluster.status().servers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
+        return cluster.members().isServerUp(node);
     }
 
     private static void submit(Counters counted, Supplier<CompletionStage<?>> commit) {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 
@@ -49,20 +49,16 @@ final class MissedStanzaCheck {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         byte[] request = (reported + " " + session).getBytes(StandardCharsets.UTF_8);
         List<CompletableFuture<?>> answers = new ArrayList<>();
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            if (peer.up() && !peer.id().equals(cluster.self())) {
-                answers.add(cluster.rpc()
-                        .call(peer.id(), SUBJECT, request)
-                        .thenAccept(answer -> {
-                            if (lacks(
-                                    session,
-                                    reported,
-                                    StanzaPosition.parse(new String(answer, StandardCharsets.UTF_8)))) {
-                                result.complete(true);
-                            }
-                        })
-                        .toCompletableFuture());
-            }
+        for (NodeId node : cluster.members().otherServersUp()) {
+            answers.add(cluster.rpc()
+                    .call(node, SUBJECT, request)
+                    .thenAccept(answer -> {
+                        if (lacks(
+                                session, reported, StanzaPosition.parse(new String(answer, StandardCharsets.UTF_8)))) {
+                            result.complete(true);
+                        }
+                    })
+                    .toCompletableFuture());
         }
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .whenComplete((all, failed) -> result.complete(false));

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
 
@@ -57,7 +57,7 @@ final class Claim {
     /** Asks all nodes. It must be called again after each loss of a node, whose stanzas may be on one that has answered already. */
     void start(long lossIndex) {
         Round round = new Round(lossIndex);
-        for (ClusterStatus.Peer server : cluster.status().servers()) {
+        for (MemberView.Member server : cluster.members().servers()) {
             long epoch = cluster.standbys().epochOf(server.id());
             if (epoch != 0) {
                 round.missing.put(server.id(), epoch);

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 
 /**
  * Tells the other nodes which owed stanzas a component has confirmed, so that they discard their copies. A plain component's next
@@ -53,10 +53,8 @@ final class DeliveryAnnouncer {
         }
         ByteBuf request = Unpooled.buffer();
         ids.forEach(id -> OwedStanza.writeId(request, id));
-        for (ClusterStatus.Peer server : cluster.status().servers()) {
-            if (!server.id().equals(cluster.self())) {
-                cluster.rpc().call(server.id(), SUBJECT, ByteBufUtil.getBytes(request));
-            }
+        for (NodeId node : cluster.members().otherServers()) {
+            cluster.rpc().call(node, SUBJECT, ByteBufUtil.getBytes(request));
         }
     }
 }

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.stream.InputState;
@@ -74,9 +73,7 @@ public final class FinalInputBarrier {
     }
 
     private Stream<NodeId> runningNodes() {
-        return cluster.status().servers().stream()
-                .filter(ClusterStatus.Peer::up)
-                .map(ClusterStatus.Peer::id);
+        return cluster.members().serversUp().stream();
     }
 
     /** Completes with true when the predecessors or their nodes have ended, or with false when the caller no longer waits. */

@@ -33,7 +33,7 @@ public final class DrainingSites {
      */
     public boolean isInEffect(String site) {
         return contains(site)
-                && cluster.status().servers().stream()
+                && cluster.members().servers().stream()
                         .anyMatch(peer -> peer.up()
                                 && peer.voting()
                                 && !contains(peer.placement().site()));

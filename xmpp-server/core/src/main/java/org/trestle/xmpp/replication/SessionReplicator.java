@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.LeaseState;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -220,7 +219,7 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
      */
     void onServing() {
         hasServed = true;
-        hasPeers = cluster.status().servers().size() > 1;
+        hasPeers = cluster.members().servers().size() > 1;
         publishEligibility();
         Standby current = standby;
         if (current != null) {
@@ -402,13 +401,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     /** Returns whether anything was recently received from the standby, over any link. */
     private boolean isStandbyResponsive() {
         Standby current = standby;
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            Duration silence = peer.lastHeard();
-            if (current != null && peer.id().equals(current.node())) {
-                return silence != null && silence.compareTo(SILENCE_THRESHOLD) < 0;
-            }
+        if (current == null || !cluster.members().otherServers().contains(current.node())) {
+            return false;
         }
-        return false;
+        Duration silence = cluster.sinceHeard(current.node());
+        return silence != null && silence.compareTo(SILENCE_THRESHOLD) < 0;
     }
 
     /**

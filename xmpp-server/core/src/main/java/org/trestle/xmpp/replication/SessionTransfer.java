@@ -21,7 +21,6 @@ import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.FullJid;
@@ -242,10 +241,8 @@ public final class SessionTransfer {
 
     private List<NodeId> peers() {
         refusedAt.values().removeIf(nanos -> context.nanos() - nanos > Retry.PAUSE.toNanos());
-        return cluster.status().servers().stream()
-                .filter(ClusterStatus.Peer::up)
-                .map(ClusterStatus.Peer::id)
-                .filter(id -> !id.equals(cluster.self()) && !draining.contains(id) && !refusedAt.containsKey(id))
+        return cluster.members().otherServersUp().stream()
+                .filter(id -> !draining.contains(id) && !refusedAt.containsKey(id))
                 .toList();
     }
 

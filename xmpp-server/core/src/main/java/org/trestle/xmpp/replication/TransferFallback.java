@@ -69,11 +69,10 @@ final class TransferFallback {
      * stanzas, which can be sorted into order only until the session is restored. A node that fails too is not awaited.
      */
     CompletionStage<?> awaitResends(NodeId lost) {
-        CompletableFuture<?> all = CompletableFuture.allOf(cluster.status().servers().stream()
-                .filter(peer -> peer.up() && !peer.id().equals(lost))
-                .map(peer -> cluster.rpc()
-                        .call(peer.id(), RESENT_SUBJECT, new byte[0])
-                        .toCompletableFuture())
+        CompletableFuture<?> all = CompletableFuture.allOf(cluster.members().serversUp().stream()
+                .filter(node -> !node.equals(lost))
+                .map(node ->
+                        cluster.rpc().call(node, RESENT_SUBJECT, new byte[0]).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new));
         Timers.Timer timer = timers.after(TIMEOUT, () -> all.complete(null));
         return all.exceptionally(unanswered -> null).thenRun(timer::cancel);

@@ -25,7 +25,6 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
@@ -275,14 +274,10 @@ public final class SocksProxy implements SharedPortProtocol, AutoCloseable {
     private CompletionStage<List<ProxyMessage.Address>> find(String hash) {
         CompletionStage<List<ProxyMessage.Address>> all =
                 CompletableFuture.completedFuture(withFound(List.of(), cluster.self(), findHere(hash)));
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            if (peer.up() && !peer.id().equals(cluster.self())) {
-                all = all.thenCombine(
-                        cluster.rpc()
-                                .call(peer.id(), FIND, hash.getBytes(UTF_8))
-                                .exceptionally(unreachable -> new byte[0]),
-                        (known, ids) -> withFound(known, peer.id(), ids));
-            }
+        for (NodeId node : cluster.members().otherServersUp()) {
+            all = all.thenCombine(
+                    cluster.rpc().call(node, FIND, hash.getBytes(UTF_8)).exceptionally(unreachable -> new byte[0]),
+                    (known, ids) -> withFound(known, node, ids));
         }
         return all;
     }

@@ -67,9 +67,9 @@ final class BridgeHeartbeatMonitor {
     }
 
     private Duration remainingFailoverTime(AvailableCallBridge host) {
-        Duration silence = cluster.status().peers().stream()
+        Duration silence = cluster.members().all().stream()
                 .filter(peer -> peer.id().value().equals(host.node()))
-                .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
+                .flatMap(peer -> Stream.ofNullable(cluster.sinceHeard(peer.id())))
                 .findFirst()
                 .orElse(Duration.ZERO);
         // After a slow election, the heartbeat of a bridge that has failed over may still be waiting for its commit.

@@ -29,8 +29,8 @@ import org.trestle.base.budget.Principal;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
@@ -199,8 +199,8 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
 
     /** Reloads the tables and the membership, and notifies listeners if clients need an update. */
     void refresh() {
-        Map<NodeId, ClusterStatus.Peer> peers = new HashMap<>();
-        cluster.status().peers().forEach(peer -> peers.put(peer.id(), peer));
+        Map<NodeId, MemberView.Member> peers = new HashMap<>();
+        cluster.members().all().forEach(peer -> peers.put(peer.id(), peer));
         List<AdvertisedRelayStatus> relays = new ArrayList<>(tables.relays());
         // Replace this node's entry from the replicated table, which may be stale, with the current state of its relay.
         relays.removeIf(relay -> relay.node().equals(cluster.self()));
@@ -211,7 +211,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         Sites sites = cluster.sites();
         List<KnownRelay> fresh = new ArrayList<>();
         for (AdvertisedRelayStatus relay : relays) {
-            ClusterStatus.Peer peer = peers.get(relay.node());
+            MemberView.Member peer = peers.get(relay.node());
             boolean alive = relay.node().equals(cluster.self()) || (peer != null && peer.up());
             fresh.add(new KnownRelay(relay, peer == null ? relay.node().value() : peer.name(), alive));
         }
@@ -304,7 +304,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
             once(() -> tables.withdraw(self));
         } else if (cluster.status().role() == NodeRole.LEADER) {
             Set<NodeId> members = new HashSet<>();
-            cluster.status().peers().forEach(peer -> members.add(peer.id()));
+            cluster.members().all().forEach(peer -> members.add(peer.id()));
             tables.relays().stream()
                     .map(AdvertisedRelayStatus::node)
                     .filter(node -> !members.contains(node))

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadRecord;
@@ -105,9 +105,9 @@ public final class UploadService implements AutoCloseable {
      * node is out of service.
      */
     public long soleCopies(NodeId member) {
-        List<ClusterStatus.Peer> peers = cluster.status().servers();
+        List<MemberView.Member> peers = cluster.members().servers();
         List<NodeId> others = peers.stream()
-                .map(ClusterStatus.Peer::id)
+                .map(MemberView.Member::id)
                 .filter(id -> !id.equals(member))
                 .toList();
         if (!cluster.serving() || others.isEmpty() || others.size() == peers.size()) {

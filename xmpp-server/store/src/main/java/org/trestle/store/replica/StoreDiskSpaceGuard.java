@@ -6,9 +6,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
@@ -58,13 +58,13 @@ final class StoreDiskSpaceGuard implements AutoCloseable {
         if (hasRoom && !anyMemberLacksRoom) {
             return true;
         }
-        ClusterStatus status = cluster.status();
-        long withRoom = status.servers().stream()
-                .filter(peer -> peer.id().equals(status.self())
+        List<MemberView.Member> servers = cluster.members().servers();
+        long withRoom = servers.stream()
+                .filter(peer -> peer.id().equals(cluster.self())
                         ? hasRoom
                         : tables.get(LatestStoreWritePosition.TABLE, NO_ROOM + peer.id()) == null)
                 .count();
-        return withRoom > status.servers().size() / 2;
+        return withRoom > servers.size() / 2;
     }
 
     /**
@@ -76,7 +76,7 @@ final class StoreDiskSpaceGuard implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         String own = NO_ROOM + cluster.self();
-        List<String> members = cluster.status().servers().stream()
+        List<String> members = cluster.members().servers().stream()
                 .map(peer -> NO_ROOM + peer.id())
                 .toList();
         Change.Builder change = Change.of();

@@ -12,7 +12,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.ArchivePage;
@@ -170,13 +169,7 @@ final class StoreRpc {
      * Returns the other members that are up. The list is rotated on each call, to spread requests across the members.
      */
     List<NodeId> peers() {
-        ClusterStatus status = cluster.status();
-        List<NodeId> peers = new ArrayList<>();
-        for (ClusterStatus.Peer peer : status.servers()) {
-            if (peer.up() && !peer.id().equals(status.self())) {
-                peers.add(peer.id());
-            }
-        }
+        List<NodeId> peers = new ArrayList<>(cluster.members().otherServersUp());
         Collections.rotate(peers, rotation.incrementAndGet());
         return peers;
     }

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.StoreException;
 import org.trestle.store.replica.DigestExchange.Digests;
@@ -145,7 +145,7 @@ final class VerificationPass {
             }
         });
         matching.removeIf(peer -> !own.equals(others.get(peer)));
-        int majority = cluster.status().servers().size() / 2 + 1;
+        int majority = cluster.members().servers().size() / 2 + 1;
         long fewest = own.records();
         long most = own.records();
         boolean loses = false;
@@ -194,7 +194,7 @@ final class VerificationPass {
         boolean replace = outvoted && !undecided && surplus == 0;
         String difference = outvoted || undecided ? describeDifference() : null;
         boolean comparedWithAll = matching.size() + differing.size() + 1
-                >= cluster.status().servers().size();
+                >= cluster.members().servers().size();
         local(copy -> {
             if (replace && difference != null) {
                 copy.condition().outvoted(difference);
@@ -207,9 +207,9 @@ final class VerificationPass {
     }
 
     private String describeDifference() {
-        String names = cluster.status().servers().stream()
+        String names = cluster.members().servers().stream()
                 .filter(peer -> differing.contains(peer.id()))
-                .map(ClusterStatus.Peer::name)
+                .map(MemberView.Member::name)
                 .collect(Collectors.joining(", "));
         return "differs from the copy on " + names
                 + (surplus > 0 ? "; has " + surplus + " more records" : "")

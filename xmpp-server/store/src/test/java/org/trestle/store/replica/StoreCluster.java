@@ -33,6 +33,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
@@ -254,6 +255,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
                         case "serving" -> up;
                         case "isLoaded" -> true;
                         case "status" -> status();
+                        case "members" -> new MemberView(id, status().peers());
                         case "observe" -> observe((ClusterListener) arguments[0]);
                         default -> throw new UnsupportedOperationException(method.getName());
                     });

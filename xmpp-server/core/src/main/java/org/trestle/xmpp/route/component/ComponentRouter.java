@@ -15,7 +15,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
@@ -264,11 +263,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     }
 
     private void broadcast(Supplier<ByteBuf> frame) {
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            NodeId node = peer.id();
-            if (peer.up() && !node.equals(cluster.self())) {
-                link.sendControl(node, frame.get());
-            }
+        for (NodeId node : cluster.members().otherServersUp()) {
+            link.sendControl(node, frame.get());
         }
     }
 

@@ -7,7 +7,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.Jid;
@@ -155,9 +154,6 @@ final class UnlistedPresence {
     }
 
     private List<NodeId> otherNodes() {
-        return cluster.status().servers().stream()
-                .filter(peer -> peer.up() && !peer.id().equals(cluster.self()))
-                .map(ClusterStatus.Peer::id)
-                .toList();
+        return cluster.members().otherServersUp();
     }
 }

@@ -7,7 +7,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -50,10 +49,7 @@ final class BroadcastSender {
     }
 
     private List<NodeId> otherNodes() {
-        return cluster.status().servers().stream()
-                .map(ClusterStatus.Peer::id)
-                .filter(node -> !node.equals(cluster.self()))
-                .toList();
+        return cluster.members().otherServers();
     }
 
     private void sendTo(NodeId node, Frame.Broadcast broadcast, ClientSession session) {

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.trestle.base.time.Retry;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -47,7 +47,7 @@ final class EarlierChangesQuery {
         ByteBuf out = Unpooled.buffer();
         StanzaCodec.text(out, session.address().bareJid().toString());
         byte[] request = ByteBufUtil.getBytes(out.writeInt(knownSeconds));
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
+        for (MemberView.Member peer : cluster.members().servers()) {
             NodeId node = peer.id();
             // Each session of a lost node would otherwise cause an attempt to connect to it.
             boolean isLost = !peer.up() && cluster.standbys().epochOf(node) == 0;
@@ -64,7 +64,7 @@ final class EarlierChangesQuery {
     }
 
     private boolean mayAnswer(NodeId node) {
-        return cluster.status().servers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
+        return cluster.members().isServerUp(node);
     }
 
     private static byte[] encode(List<ContactChange> changes) {

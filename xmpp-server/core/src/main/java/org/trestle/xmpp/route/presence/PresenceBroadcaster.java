@@ -282,7 +282,7 @@ public final class PresenceBroadcaster
         Presence current = session.presence();
         if (current != null && audience.hasOtherResource(session.address())) {
             // That resource may have asked in vain, and would otherwise wait for its next request.
-            cluster.status().servers().forEach(node -> sender.repeat(node.id(), session.id()));
+            cluster.members().servers().forEach(node -> sender.repeat(node.id(), session.id()));
         }
         for (Jid subscriber : subscriptions.otherSubscribers(session.address().bareJid())) {
             // A component that has lost the same node may have probed in vain.

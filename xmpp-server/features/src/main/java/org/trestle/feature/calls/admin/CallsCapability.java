@@ -155,7 +155,7 @@ public final class CallsCapability {
         Cluster cluster = node.cluster();
         Timers timers = node.timers();
         return new JoinRoute(
-                new CallLocator(cluster.rpc(), cluster::status, bridges, node.settings()::serverOf),
+                new CallLocator(cluster.rpc(), cluster::members, bridges, node.settings()::serverOf),
                 new BridgeChooser(cluster, () -> node.callBridges().list().size() > 1, bridges.mayReturn(), timers),
                 new CallAdmission(cluster, node.callBridges(), timers::now, node.random()),
                 new JoinPageSettings(cluster.tables(), node.origin()::named),

@@ -9,8 +9,7 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
@@ -22,7 +21,7 @@ public final class CallLocator {
     private static final String SUBJECT = "calls";
 
     private final NodeRpc rpc;
-    private final Supplier<ClusterStatus> status;
+    private final Supplier<MemberView> members;
     private final LocalBridges localBridges;
     private final UnaryOperator<String> serverOf;
 
@@ -40,10 +39,10 @@ public final class CallLocator {
 
     /** @param serverOf returns the served domain that is the server of the bridge at an address */
     public CallLocator(
-            NodeRpc rpc, Supplier<ClusterStatus> status, LocalBridges localBridges, UnaryOperator<String> serverOf) {
+            NodeRpc rpc, Supplier<MemberView> members, LocalBridges localBridges, UnaryOperator<String> serverOf) {
         this.serverOf = serverOf;
         this.rpc = rpc;
-        this.status = status;
+        this.members = members;
         this.localBridges = localBridges;
         rpc.register(
                 SUBJECT,
@@ -60,8 +59,8 @@ public final class CallLocator {
     CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
         byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
         List<CompletionStage<List<CallLookupResponse>>> nodes = new ArrayList<>();
-        ClusterStatus now = status.get();
-        for (Peer node : now.servers()) {
+        MemberView now = members.get();
+        for (MemberView.Member node : now.servers()) {
             if (!node.up()) {
                 // Skip a node that is down; its call bridges reconnect to another node and are asked there.
                 continue;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeRpc;
 
 /**
@@ -86,7 +86,7 @@ public final class CallQualityLog {
     /** Asks every node for its records, and merges those of a participant who has moved between nodes. */
     public static CompletionStage<Collected> collect(Cluster cluster) {
         CompletionStage<Collected> all = CompletableFuture.completedFuture(new Collected(List.of(), List.of()));
-        for (ClusterStatus.Peer node : cluster.status().servers()) {
+        for (MemberView.Member node : cluster.members().servers()) {
             CompletionStage<Collected> one = cluster.rpc()
                     .call(node.id(), SUBJECT, new byte[0])
                     .thenApply(reply -> new Collected(decode(reply), List.of()))

@@ -279,7 +279,7 @@ final class EdgeLink {
         boolean accepting = node.clients().isAccepting();
         if (accepting) {
             PolicySource source = new PolicySource(
-                    parts.cluster().status().servers().stream()
+                    parts.cluster().members().servers().stream()
                             .map(peer -> peer.id().value())
                             .collect(Collectors.toSet()),
                     effectiveEdge().draining(),

@@ -14,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +26,6 @@ import org.trestle.base.budget.ResourceBudget;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
@@ -462,10 +460,7 @@ public final class OutboundLinks implements FederationGateway {
             return;
         }
         long now = federation.nanos();
-        Set<NodeId> up = services.cluster.status().servers().stream()
-                .filter(ClusterStatus.Peer::up)
-                .map(ClusterStatus.Peer::id)
-                .collect(Collectors.toSet());
+        Set<NodeId> up = Set.copyOf(services.cluster.members().serversUp());
         boolean crowded = links.size() >= maxLinks() - maxLinks() / 10;
         for (DomainLink link : List.copyOf(links.values())) {
             if (!link.tick(now, up, crowded)) {

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.federation.policy.DomainPair;
 
 /**
@@ -49,14 +49,12 @@ final class TakeoverPoll {
                 .put(key)
                 .array();
         CompletionStage<Boolean> overruled = CompletableFuture.completedFuture(false);
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            if (peer.up() && !peer.id().equals(cluster.self())) {
-                overruled = overruled.thenCombine(
-                        cluster.rpc()
-                                .call(peer.id(), SUBJECT, request)
-                                .handle((reply, failure) -> failure == null && reply.length == 1 && reply[0] == 1),
-                        Boolean::logicalOr);
-            }
+        for (NodeId node : cluster.members().otherServersUp()) {
+            overruled = overruled.thenCombine(
+                    cluster.rpc()
+                            .call(node, SUBJECT, request)
+                            .handle((reply, failure) -> failure == null && reply.length == 1 && reply[0] == 1),
+                    Boolean::logicalOr);
         }
         return overruled;
     }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 
 /**
  * Keeps the handled counts (XEP-0198 5) and journals of resumable inbound streams from other servers. Each count is replicated to
@@ -147,19 +147,16 @@ public final class ReplicatedHandledStanzaCounts {
      */
     CompletionStage<Optional<InboundStreamState>> claim(String key) {
         CompletionStage<Optional<InboundStreamState>> latest = release(key).thenApply(reply -> readReply(key, reply));
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
-            if (peer.up() && !peer.id().equals(cluster.self())) {
-                CompletableFuture<Optional<InboundStreamState>> answer = new CompletableFuture<>();
-                loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-                cluster.rpc()
-                        .call(peer.id(), SUBJECT, key.getBytes(StandardCharsets.UTF_8))
-                        .thenApplyAsync(reply -> readReply(key, reply), loop)
-                        .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
-                latest = latest.thenCombine(
-                        answer,
-                        (one, other) ->
-                                Stream.concat(one.stream(), other.stream()).reduce(InboundStreamState::merge));
-            }
+        for (NodeId node : cluster.members().otherServersUp()) {
+            CompletableFuture<Optional<InboundStreamState>> answer = new CompletableFuture<>();
+            loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            cluster.rpc()
+                    .call(node, SUBJECT, key.getBytes(StandardCharsets.UTF_8))
+                    .thenApplyAsync(reply -> readReply(key, reply), loop)
+                    .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
+            latest = latest.thenCombine(
+                    answer,
+                    (one, other) -> Stream.concat(one.stream(), other.stream()).reduce(InboundStreamState::merge));
         }
         return latest;
     }

@@ -55,7 +55,7 @@ public final class LostUploads {
         return !contents.cluster.serving()
                 || (file.inS3() && contents.bucket.failure() != null)
                 || awaitsFormerMembers()
-                || contents.cluster.status().servers().stream()
+                || contents.cluster.members().servers().stream()
                         .anyMatch(peer -> !(peer.up() && peer.voting())
                                 && (hasUnknownHolder || file.holders().contains(peer.id())));
     }

@@ -70,8 +70,7 @@ public final class NodeBlobCopier implements AutoCloseable {
 
     public NodeBlobCopier(Cluster cluster, DiskBlobStore disk, LongSupplier nanos) {
         this.rpc = cluster.rpc();
-        this.isUp = node ->
-                cluster.status().servers().stream().anyMatch(peer -> peer.id().equals(node) && peer.up());
+        this.isUp = node -> cluster.members().isServerUp(node);
         this.disk = disk;
         this.nanos = nanos;
         rpc.register(READ, request -> BlockingAsyncAdapter.submit(executor, () -> serveRead(Piece.decode(request))));

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
@@ -103,9 +103,9 @@ public final class UploadContentStore {
         }
         List<NodeId> self = local.holders();
         List<NodeId> candidates = candidates(blob, self);
-        ClusterStatus status = cluster.status();
-        boolean hasWitness = status.servers().size() < status.peers().size();
-        if (status.voters() < COPIES || (candidates.isEmpty() && hasWitness && cluster.serving())) {
+        MemberView members = cluster.members();
+        boolean hasWitness = members.servers().size() < members.all().size();
+        if (members.voters() < COPIES || (candidates.isEmpty() && hasWitness && cluster.serving())) {
             return local;
         }
         IOException failure = new IOException("no other node is reachable");
@@ -143,7 +143,7 @@ public final class UploadContentStore {
     }
 
     public List<NodeId> members() {
-        return cluster.status().peers().stream().map(ClusterStatus.Peer::id).toList();
+        return cluster.members().all().stream().map(MemberView.Member::id).toList();
     }
 
     /** Returns whether a bucket is configured and this cluster may delete from it. */
@@ -156,9 +156,9 @@ public final class UploadContentStore {
      * nodes therefore compute the same order for one blob, while different blobs get different orders.
      */
     List<NodeId> rankedNodes(String blob) {
-        return cluster.status().servers().stream()
+        return cluster.members().servers().stream()
                 .filter(peer -> peer.voting() && peer.up())
-                .map(ClusterStatus.Peer::id)
+                .map(MemberView.Member::id)
                 .sorted(Comparator.comparing(node -> UUID.nameUUIDFromBytes((blob + node).getBytes(UTF_8))))
                 .toList();
     }

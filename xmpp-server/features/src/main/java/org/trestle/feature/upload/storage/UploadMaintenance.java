@@ -130,7 +130,7 @@ public final class UploadMaintenance implements AutoCloseable {
         // returned, has another site label, or has been down so long that its copies no longer count.
         List<Object> alive = List.of(
                 repairer.aliveNodes(),
-                cluster.status().votersUp(),
+                cluster.members().votersUp(),
                 contents.members().stream().map(cluster.sites()::siteOf).toList());
         boolean due = passWanted.getAndSet(false) || now - nextPassNanos >= 0 || !alive.equals(aliveAtLastPass);
         if (due) {

@@ -31,8 +31,8 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.calls.SpaceFixture;
 import org.trestle.feature.calls.space.JoinPageImage;
@@ -80,7 +80,7 @@ final class JoinRouteTest {
     void open() throws Exception {
         new CallLocator(
                 second,
-                JoinRouteTest::status,
+                JoinRouteTest::members,
                 bridge("cb2.example.com", request -> {
                     Element join = request.children().get(0);
                     asked.add(join);
@@ -89,7 +89,7 @@ final class JoinRouteTest {
                 bridge -> "example.com");
         CallLocator search = new CallLocator(
                 new FakeNodeRpc(Map.of(SECOND, second)),
-                JoinRouteTest::status,
+                JoinRouteTest::members,
                 bridge("cb1.example.com", request -> refused(Condition.SERVICE_UNAVAILABLE)),
                 bridge -> "example.com");
         listener = new TestHttpServer(new JoinRoute(
@@ -110,17 +110,10 @@ final class JoinRouteTest {
         derivation.close();
     }
 
-    private static ClusterStatus status() {
+    private static MemberView members() {
         NodeAddress address = new NodeAddress("192.0.2.1", 5290);
-        return new ClusterStatus(
+        return new MemberView(
                 FIRST,
-                true,
-                NodeRole.LEADER,
-                1,
-                FIRST,
-                null,
-                null,
-                1,
                 List.of(FIRST, SECOND).stream()
                         .map(id -> new ClusterStatus.Peer(id, id.value(), address, address, true, true, Duration.ZERO))
                         .toList());
