@@ -14,6 +14,7 @@ import io.atomix.storage.journal.JournalWriter;
 import io.atomix.storage.journal.SegmentedJournal;
 import io.atomix.storage.journal.SegmentedJournalReader;
 import java.lang.reflect.Field;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,7 @@ final class CachingRaftLog extends RaftLog {
     private final RecentEntries recent = new RecentEntries();
     private final Writer writer;
     private final IdleSegmentRoller segmentRoller;
+    private final SegmentWriteBuffer writeBuffer;
     private final LogWriteGuard writes;
     private final LogFlusher flushes;
     private final LogTruncator truncator;
@@ -47,6 +49,7 @@ final class CachingRaftLog extends RaftLog {
         this.writer = new Writer();
         SegmentSwitcher segments = new SegmentSwitcher(journal);
         this.segmentRoller = new IdleSegmentRoller(segments);
+        this.writeBuffer = new SegmentWriteBuffer(journal, segments);
         TimedLogDisk disk = new TimedLogDisk(settings.options().disks().get(), settings.timers()::nanos);
         this.flushes = new LogFlusher(journal, settings.directory().synced(), writes, disk, raft.getThreadContext());
         this.truncator = new LogTruncator(journal, segments, flushes, settings.directory());
@@ -123,12 +126,16 @@ final class CachingRaftLog extends RaftLog {
             return journal.openReader(index);
         }
         SegmentedJournalReader<RaftLogEntry> reader = journal.openReader(start);
+        segmentReaderOf(reader).reset(index);
+        return reader;
+    }
+
+    private JournalReader<?> segmentReaderOf(SegmentedJournalReader<RaftLogEntry> reader) {
         try {
-            ((JournalReader<?>) current.get(reader)).reset(index);
+            return (JournalReader<?>) current.get(reader);
         } catch (IllegalAccessException impossible) {
             throw new IllegalStateException(impossible);
         }
-        return reader;
     }
 
     private final class Writer extends RaftLogWriter {
@@ -174,6 +181,7 @@ final class CachingRaftLog extends RaftLog {
             });
             Indexed<T> written = (Indexed<T>) super.getLastEntry();
             recent.add((Indexed<RaftLogEntry>) written);
+            writeBuffer.shareWithNewSegments();
             return written;
         }
 
@@ -183,6 +191,7 @@ final class CachingRaftLog extends RaftLog {
             writes.run(() -> super.append(entry));
             flushes.written();
             recent.add(entry);
+            writeBuffer.shareWithNewSegments();
         }
 
         /** Discards the log together with the append that must follow; see {@link LogReplacementFile}. */
@@ -241,6 +250,18 @@ final class CachingRaftLog extends RaftLog {
             return known;
         }
 
+        /** When Atomix moves on to the next segment, the previous one keeps the reader with its buffer and its open file. */
+        @SuppressWarnings("ReferenceEquality") // Each segment has its own reader.
+        private <T> T read(Function<SegmentedJournalReader<RaftLogEntry>, T> step) {
+            SegmentedJournalReader<RaftLogEntry> reader = files();
+            JournalReader<?> before = segmentReaderOf(reader);
+            T result = step.apply(reader);
+            if (segmentReaderOf(reader) != before) {
+                before.close();
+            }
+            return result;
+        }
+
         @Override
         public long getFirstIndex() {
             return first();
@@ -270,14 +291,14 @@ final class CachingRaftLog extends RaftLog {
         public boolean hasNext() {
             long end = journal.writer().getLastIndex();
             return clampPosition() <= (mode == JournalReader.Mode.COMMITS ? Math.min(end, raft.getCommitIndex()) : end)
-                    && (recent.get(next) != null || files().hasNext());
+                    && (recent.get(next) != null || read(SegmentedJournalReader::hasNext));
         }
 
         @Override
         public Indexed<RaftLogEntry> next() {
             Indexed<RaftLogEntry> entry = recent.get(clampPosition());
             if (entry == null) {
-                entry = files().next();
+                entry = read(SegmentedJournalReader::next);
             } else {
                 close(); // The entry is cached, so close the file reader to free its buffer of over a mebibyte.
             }
