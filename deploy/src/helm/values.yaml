@@ -1,7 +1,7 @@
 # The XMPP domain. Required.
 domain: ""
 
-# The reference of the image in your registry (see docs/how-to/install.md). Required.
+# The reference of the image in your registry (see docs/how-to/other-installations.md). Required.
 image: ""
 
 # Always, IfNotPresent or Never. If empty, Kubernetes decides by the tag.

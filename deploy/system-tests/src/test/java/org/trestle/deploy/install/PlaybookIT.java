@@ -83,7 +83,7 @@ final class PlaybookIT {
         String secondRun = example.runExpecting(0, debian);
         assertEquals(List.of(false, false, false), AnsibleExample.changedMachines(secondRun));
         new RecordedExample("playbook-recap", secondRun.substring(secondRun.indexOf("PLAY RECAP")))
-                .verify(Repository.file("docs/how-to/ansible.md"));
+                .verify(Repository.file("docs/how-to/other-installations.md"));
         assertEquals(processes, processes());
         traffic.assertUninterrupted("the second run");
 

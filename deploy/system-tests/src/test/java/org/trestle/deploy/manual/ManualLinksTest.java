@@ -64,7 +64,9 @@ final class ManualLinksTest {
             how-to/jitsi.md              | Run Jitsi Meet on Trestle              | xmpp jitsi, and the Compose file
             how-to/shared-machine.md     | Share a machine                        | the alarm hostStarved, and trestle.slice
             how-to/large-calls.md        | Host larger calls with Janus           | the units of Janus
-            how-to/fail2ban.md           | Ban addresses with fail2ban            | the filter
+            how-to/fail2ban.md           | Ban addresses with fail2ban            | an earlier filter
+            how-to/monitoring.md         | Ban addresses with fail2ban            | the filter of 1.5.0
+            how-to/install.md            | Prepare for fast starts                | trestle-prepare.service
             how-to/install.md            | Run the container image                | the values of the chart
             how-to/install.md            | Build the ARM archive                  | the release build
             how-to/sizing.md             | Set the heap size                      | the launcher

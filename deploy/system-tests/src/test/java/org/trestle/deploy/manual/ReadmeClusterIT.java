@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -12,8 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,6 +44,7 @@ final class ReadmeClusterIT {
     private static final Pattern LINE = Pattern.compile("(.+?)\\s+# on (.+)");
     private static final Pattern NODE = Pattern.compile("node(\\d)");
     private static final Pattern ADDRESS = Pattern.compile("10\\.0\\.0\\.1(\\d)");
+    private static final int FORWARDED_PORT = 5348;
 
     /** The README shows the beginning of the status, which does not depend on the time, the node IDs, the build or the memory. */
     private static final String STATUS_EXCERPT = "(?s)\\A.*?\nQuorum:[^\n]*";
@@ -107,6 +107,11 @@ final class ReadmeClusterIT {
         TestClient alice = closing.add(
                 TestClient.login(new InetSocketAddress(network.address(3), 5222), domain, "alice", "her password"));
         String bridge = find("Callbridge\\s*: (\\S+)", transcript).group(1) + "." + domain;
+        // The connector listens on node1's loopback address, which this test cannot reach by itself.
+        machines.run(
+                1,
+                "systemd-run --socket-property=ListenStream=%d /usr/lib/systemd/systemd-socket-proxyd %s"
+                        .formatted(FORWARDED_PORT, find("`(127\\.0\\.0\\.1:\\d+)`", readme).group(1)));
         exchangeStanzas(alice, bridge, find("Secret\\s*: (\\S+)", transcript).group(1));
         relayPackets(alice);
     }
@@ -122,13 +127,8 @@ final class ReadmeClusterIT {
     }
 
     private void exchangeStanzas(TestClient alice, String bridge, String secret) throws Exception {
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, new TrustManager[] {new TestClient.AnyCertificate()}, null);
         TestComponent component = closing.add(TestComponent.connect(
-                tls.getSocketFactory().createSocket(),
-                new InetSocketAddress(network.address(2), 5223),
-                bridge,
-                secret));
+                new Socket(), new InetSocketAddress(network.address(1), FORWARDED_PORT), bridge, secret));
         component.message(alice.jid(), "1", "from the bridge");
         alice.awaitBody("from the bridge");
         alice.message(bridge, "from the client");
