@@ -1,5 +1,6 @@
-"""Prints the body of each request on a line. Usage: webhook_receiver.py ADDRESS PORT"""
+"""Prints the body of each request on a line. Usage: webhook_receiver.py ADDRESS PORT [CERTIFICATE KEY]"""
 
+import ssl
 import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -11,4 +12,9 @@ class Receiver(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-HTTPServer((sys.argv[1], int(sys.argv[2])), Receiver).serve_forever()
+server = HTTPServer((sys.argv[1], int(sys.argv[2])), Receiver)
+if sys.argv[3:]:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(*sys.argv[3:])
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
+server.serve_forever()

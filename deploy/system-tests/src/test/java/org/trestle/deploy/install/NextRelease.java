@@ -5,10 +5,10 @@ import java.nio.file.Path;
 import org.trestle.deploy.support.Shell;
 
 /** Creates a Debian package that differs from this build's only in its version. */
-final class NextRelease {
+public final class NextRelease {
     private NextRelease() {}
 
-    static Path of(Path debian, String version, Path scratch) throws IOException, InterruptedException {
+    public static Path of(Path debian, String version, Path scratch) throws IOException, InterruptedException {
         Shell.run(
                 "env",
                 "-C",

@@ -68,16 +68,21 @@ public final class SystemdMachines implements AutoCloseable {
 
     /** Boots an empty machine, with the name and address that belong to this number. */
     public void boot(int node) throws IOException, InterruptedException {
-        String name = "node" + node;
+        boot(node, createDisk(node, "node" + node));
+    }
+
+    /** Creates the disk of an empty machine with this host name, and returns its root directory. */
+    public Path createDisk(int node, String name) throws IOException, InterruptedException {
         TestResources closing = new TestResources();
         resources.put(node, closing);
         Path root = RootOverlay.mount(Files.createTempDirectory(scratch, name), closing, images);
         Files.writeString(root.resolve("etc/hostname"), name + "\n");
         Files.writeString(root.resolve("etc/hosts"), "127.0.0.1 localhost\n127.0.1.1 " + name + "\n");
-        boot(node, root);
+        return root;
     }
 
-    private void boot(int node, Path root) throws IOException {
+    /** Boots a machine from the result of {@link #createDisk}. */
+    public void boot(int node, Path root) throws IOException {
         SystemdContainer container =
                 SystemdContainer.boot(root, scratch.resolve("node" + node + ".log"), network.path(node));
         assumeTrue(container != null, "systemd does not start in a container here");
@@ -91,6 +96,15 @@ public final class SystemdMachines implements AutoCloseable {
         }
         for (int node : nodes) {
             machines.get(node).container().awaitEnd();
+        }
+    }
+
+    /** Cuts the power of these machines, and discards them. */
+    public void discard(int... nodes) throws InterruptedException {
+        powerOff(nodes);
+        for (int node : nodes) {
+            machines.remove(node);
+            resources.remove(node).close();
         }
     }
 
@@ -122,7 +136,7 @@ public final class SystemdMachines implements AutoCloseable {
     }
 
     /** Returns the command prefix that runs one more argument as a shell command on the machine. */
-    List<String> shell(int node) {
+    public List<String> shell(int node) {
         List<String> words = new ArrayList<>(machines.get(node).container().wrapper());
         words.addAll(ENVIRONMENT);
         words.addAll(List.of("sh", "-c"));
