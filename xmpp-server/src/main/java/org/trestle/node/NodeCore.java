@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.FileCopies;
-import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
@@ -112,7 +111,7 @@ final class NodeCore {
                 access.callBridges,
                 runtime.settings,
                 services.changes,
-monitoring.diagnosis.origin(),
+                monitoring.diagnosis.origin(),
                 timers,
                 runtime.metrics,
                 runtime.random,

@@ -2,7 +2,6 @@ package org.trestle.node;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -11,7 +10,6 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.reachability.admin.PublicHostnameChecks;
-import org.trestle.feature.turn.ClusterRelayRegistry;
 import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
@@ -23,10 +21,8 @@ import org.trestle.operations.dns.DnsCheck;
 import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.LinkHostResolver;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
-import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.query.ClusterQuery;
-import org.trestle.runtime.settings.LocalNodeSettingsManager;
 
 /**
  * Builds the on-demand diagnostics (DNS, call bridge and port probes, host checks) and owns their thread pool. Other
@@ -58,8 +54,12 @@ final class NodeDiagnostics implements AutoCloseable {
         boolean hasProxies = !options.web().proxies().isEmpty()
                 || !options.web().balancers().networks().isEmpty()
                 || !options.xmpp().clientProxies().networks().isEmpty();
-        ClusterDnsTopologyProvider topologySource =
-                new ClusterDnsTopologyProvider(cluster, settings, config.advertised(), services.relays::all, () -> hasProxies || services.edges.origin() != null);
+        ClusterDnsTopologyProvider topologySource = new ClusterDnsTopologyProvider(
+                cluster,
+                settings,
+                config.advertised(),
+                services.relays::all,
+                () -> hasProxies || services.edges.origin() != null);
         GuestPolicyStore guests = new GuestPolicyStore(cluster.tables());
         this.links = new LinkHostResolver(
                 new HttpsOrigin(
@@ -77,7 +77,8 @@ final class NodeDiagnostics implements AutoCloseable {
         services.keys.onReload(links::refresh);
         links.refresh();
         DnsCheck check = new DnsCheck(topologySource, resolver, links, clusterQuery, threads);
-        this.dns = new DnsCommands.Dependencies(services.changes, resolver, topologySource, check, watch::bridgesConnected);
+        this.dns = new DnsCommands.Dependencies(
+                services.changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
                 cluster, settings, callBridges, services.journal, resolvedRefusals, resolver, clusterQuery, threads));
         this.portProbe = new PortProbe(new PortProbe.Parts(
@@ -86,7 +87,7 @@ final class NodeDiagnostics implements AutoCloseable {
                 resolver,
                 config.node().componentPort(),
                 config.node().sharedPort(),
-services.service::acceptsClients,
+                services.service::acceptsClients,
                 watch::bridgesConnected,
                 threads));
         this.hostChecks =

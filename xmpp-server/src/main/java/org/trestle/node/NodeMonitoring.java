@@ -92,8 +92,15 @@ final class NodeMonitoring {
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
         Instant previousEnd = timeline.previousEnd();
         if (previousEnd != null) {
-            started.add("the logouts of interrupted sessions", new InterruptedSessionRecorder(
-                    cluster, access.accounts, runtime.cluster::interruptedAccounts, previousEnd, timers, runtime.metrics));
+            started.add(
+                    "the logouts of interrupted sessions",
+                    new InterruptedSessionRecorder(
+                            cluster,
+                            access.accounts,
+                            runtime.cluster::interruptedAccounts,
+                            previousEnd,
+                            timers,
+                            runtime.metrics));
         }
         StarvationMonitor starvation = StarvationMonitor.start(config.node().name(), timers, runtime.metrics);
         started.add("starvation monitor", starvation);
@@ -107,7 +114,8 @@ final class NodeMonitoring {
                         new MixedVersionAlarms(cluster, timers::nanos),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
-new MisplacedCertificateCheck(cluster, config.node(), settings::domain, services.keys::own)::problems,
+                                new MisplacedCertificateCheck(
+                                        cluster, config.node(), settings::domain, services.keys::own)::problems,
                                 services.turn::certificateProblems,
                                 services.domainFiles::problems,
                                 services.edges.certificates()::problems,

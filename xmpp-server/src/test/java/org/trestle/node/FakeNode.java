@@ -192,7 +192,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
             tables,
             new KeyDerivation(random, 1, 16),
             InstantSource.system(),
-            ServedDomains.only(new ClusterWideSettingsStore(tables)::domainNames).withPrimary(new ClusterWideSettingsStore(tables)::domain));
+            ServedDomains.only(new ClusterWideSettingsStore(tables)::domainNames)
+                    .withPrimary(new ClusterWideSettingsStore(tables)::domain));
     private final OperatorAccountStore operators = new OperatorAccountStore(tables, new KeyDerivation(random, 1, 16));
     private final Path data;
     private final PkiDirectory files;

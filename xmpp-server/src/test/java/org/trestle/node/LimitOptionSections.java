@@ -8,7 +8,6 @@ import org.trestle.base.budget.LimitOverrides;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.RateLimit;
-import org.trestle.testing.GeneratedPage;
 
 /** Generates the sections of {@code reference.conf} with the options of the declared limits. */
 final class LimitOptionSections {

@@ -139,9 +139,11 @@ final class LinkHostTest {
             second.join(node);
             install(second, "example.com", "xmpp1.example.com");
             String alarm = "is for xmpp1.example.com, the name of xmpp1, and not for xmpp2.example.com";
-            NodeUnderTest.until("the alarm", () -> node.attempt("xmpp alarms").text().contains(alarm));
+            NodeUnderTest.until(
+                    "the alarm", () -> node.attempt("xmpp alarms").text().contains(alarm));
             install(second, "example.com");
-            NodeUnderTest.until("its end", () -> !node.attempt("xmpp alarms").text().contains(alarm));
+            NodeUnderTest.until(
+                    "its end", () -> !node.attempt("xmpp alarms").text().contains(alarm));
             assertFalse(node.attempt("xmpp alarms").text().contains("certificateNameMissing"));
         }
     }

@@ -171,7 +171,9 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         String jid = jid(isLocalPart && mayComplete ? name + "@" + primary : name);
         if (jid == null) {
             throw new IllegalArgumentException("field " + (columns.address() + 1) + " is no user@domain"
-                    + (isLocalPart && !columns.allowsLocalParts() ? "; names without a domain need the heading jid,password" : ""));
+                    + (isLocalPart && !columns.allowsLocalParts()
+                            ? "; names without a domain need the heading jid,password"
+                            : ""));
         }
         if (!domains.serves(jid)) {
             throw new IllegalArgumentException(domains.notServedMessage());

@@ -14,7 +14,8 @@ public final class ServedDomains {
     private final @Nullable Supplier<? extends Collection<String>> domains;
     private final Supplier<@Nullable String> primary;
 
-    private ServedDomains(@Nullable Supplier<? extends Collection<String>> domains, Supplier<@Nullable String> primary) {
+    private ServedDomains(
+            @Nullable Supplier<? extends Collection<String>> domains, Supplier<@Nullable String> primary) {
         this.domains = domains;
         this.primary = primary;
     }

@@ -117,12 +117,16 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             }
         }
         CsvRow first = rows.get(0);
-        if (!hasAddress(first) && rows.stream().anyMatch(row -> row.field(0).contains("@") || row.fields().stream().anyMatch(isServed))) {
+        if (!hasAddress(first)
+                && rows.stream()
+                        .anyMatch(row -> row.field(0).contains("@")
+                                || row.fields().stream().anyMatch(isServed))) {
             throw first.error() != null
                     ? new IllegalArgumentException(
                             "line " + first.line() + ", which may be the heading, cannot be read: " + first.error())
-                    : new IllegalArgumentException("line " + first.line()
-                            + " contains no address, so it is read as a heading, but it names no password column; if it is a user, put the line jid,password above it, and otherwise give the column of passwords the heading \"password\"");
+                    : new IllegalArgumentException(
+                            "line " + first.line()
+                                    + " contains no address, so it is read as a heading, but it names no password column; if it is a user, put the line jid,password above it, and otherwise give the column of passwords the heading \"password\"");
         }
         int address = Math.max(0, new CsvTable(List.of(), rows).columnMatchingMost(isServed));
         long wide = rows.stream().filter(row -> row.fields().size() > 2).count();

@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An import never takes a password or an address from the wrong field. In the files below, ~ is a line break. */
 final class ImportAmbiguityTest {
-    private static final ServedDomains DOMAINS = ServedDomains.only(() -> Set.of("x")).withPrimary(() -> "x");
+    private static final ServedDomains DOMAINS =
+            ServedDomains.only(() -> Set.of("x")).withPrimary(() -> "x");
 
     private static ImportFile read(String text) throws AccountException {
         return ImportFile.read(text.replace('~', '\n').getBytes(StandardCharsets.UTF_8), DOMAINS);

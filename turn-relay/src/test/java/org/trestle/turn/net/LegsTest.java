@@ -31,7 +31,6 @@ final class LegsTest {
     /** The last channel of RFC 5766, which is outside the range of RFC 8656. */
     private static final int CHANNEL = 0x7fff;
 
-
     private static TestKeys keys;
     private static TestRelay relay;
 

@@ -65,7 +65,9 @@ final class CompanyServices implements AutoCloseable {
                 """.formatted(resolver(), directory, DOMAIN));
         Files.writeString(directory.resolve("resolv.conf"), "nameserver " + resolver() + "\n");
         dns = serveZone("");
-        String receiver = Path.of("system-tests/src/test/python/webhook_receiver.py").toAbsolutePath().toString();
+        String receiver = Path.of("system-tests/src/test/python/webhook_receiver.py")
+                .toAbsolutePath()
+                .toString();
         webhook = start("webhook", 443, Programs.PYTHON, receiver, resolver(), "443", "chat.crt", "chat.key");
     }
 
@@ -115,7 +117,8 @@ final class CompanyServices implements AutoCloseable {
     private Process serveZone(String records) throws IOException {
         StringBuilder zone = new StringBuilder("@" + SOA + "@ 300 IN NS ns\n");
         Stream.of("ns", "chat").forEach(name -> zone.append(name + " 300 IN A " + resolver() + "\n"));
-        GuideMachines.HOSTS.forEach((name, number) -> zone.append(name + " 300 IN A " + network.address(number) + "\n"));
+        GuideMachines.HOSTS.forEach(
+                (name, number) -> zone.append(name + " 300 IN A " + network.address(number) + "\n"));
         Files.writeString(directory.resolve("company.zone"), zone + records);
         return start("nsd", 53, "/usr/sbin/nsd", "-d", "-c", "nsd.conf");
     }

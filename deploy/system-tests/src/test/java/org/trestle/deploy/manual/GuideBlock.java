@@ -83,7 +83,8 @@ record GuideBlock(String source, Place place, String commands) {
                     .findFirst()
                     .orElse(null);
             if (place == null || labels > 1 || !fence.group(2).equals("sh")) {
-                throw new IllegalArgumentException(source + " must be an sh block whose first line, and no other, is one of "
+                throw new IllegalArgumentException(source
+                        + " must be an sh block whose first line, and no other, is one of "
                         + Arrays.stream(Place.values()).map(each -> each.label).toList());
             }
             blocks.add(new GuideBlock(source, place, content));

@@ -23,7 +23,8 @@ final class GuideBlocksTest {
             String markdown = Files.readString(page);
             List<GuideBlock> blocks = GuideBlock.parse("page", markdown);
             assertFalse(blocks.isEmpty(), () -> page + " has no block that names its machines");
-            long firstFence = markdown.lines().takeWhile(line -> !line.contains("```")).count() + 1;
+            long firstFence =
+                    markdown.lines().takeWhile(line -> !line.contains("```")).count() + 1;
             assertEquals("page:" + firstFence, blocks.get(0).source(), () -> page + " begins with another block");
         }
     }
@@ -54,7 +55,8 @@ final class GuideBlocksTest {
                    ```
                 """;
         assertEquals(
-                List.of(new GuideBlock("page:8", GuideBlock.Place.EACH_NODE, "# On each node:\ncat <<END\n  text\nEND\n")),
+                List.of(new GuideBlock(
+                        "page:8", GuideBlock.Place.EACH_NODE, "# On each node:\ncat <<END\n  text\nEND\n")),
                 GuideBlock.parse("page", markdown));
     }
 

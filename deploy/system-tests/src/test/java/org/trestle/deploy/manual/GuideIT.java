@@ -69,17 +69,61 @@ final class GuideIT {
 
     @Test
     void theChaptersLeadToAClusterThatSurvivesARestoreAnUpgradeAndAReplacement() throws Exception {
-        try { formCluster(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { publishRecords(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { installCertificate(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { connectBridge(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { inviteUser(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { relayPackets(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { monitor(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { takeBackups(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { restoreLostCluster(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { upgrade(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
-        try { replaceNode(); } catch (Exception | AssertionError t) { GuideReader.pause(t); }
+        try {
+            formCluster();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            publishRecords();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            installCertificate();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            connectBridge();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            inviteUser();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            relayPackets();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            monitor();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            takeBackups();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            restoreLostCluster();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            upgrade();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
+        try {
+            replaceNode();
+        } catch (Exception | AssertionError t) {
+            GuideReader.pause(t);
+        }
         guide.assertFinished();
     }
 
@@ -162,7 +206,10 @@ final class GuideIT {
         guide.define("VERSION", NEXT_VERSION);
         String bridge = process("media1", "bridge");
         String statuses = guide.runThrough("trestle_VERSION_all.deb");
-        assertEquals(3, Pattern.compile("Quorum: " + ALL_UP).matcher(statuses).results().count(), statuses);
+        assertEquals(
+                3,
+                Pattern.compile("Quorum: " + ALL_UP).matcher(statuses).results().count(),
+                statuses);
         find("(Version of xmpp1, xmpp2, xmpp3: " + NEXT_VERSION + ")", statuses);
         alice.awaitBridge("xmpp1");
         assertEquals(bridge, process("media1", "bridge"), "the upgrade has ended the bridge's connection");
@@ -172,7 +219,8 @@ final class GuideIT {
                 .contains("restart pending"));
         alice.awaitBridge("xmpp1");
 
-        List<String> before = NODES.stream().map(node -> process(node, "trestle")).toList();
+        List<String> before =
+                NODES.stream().map(node -> process(node, "trestle")).toList();
         guide.runThrough("trestle node restart");
         NODES.forEach(node -> assertNotEquals(before.get(NODES.indexOf(node)), process(node, "trestle"), node));
         verifyService();

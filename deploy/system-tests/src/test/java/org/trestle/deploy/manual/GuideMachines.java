@@ -60,7 +60,8 @@ final class GuideMachines {
         for (String host : hosts) {
             Path root = machines.createDisk(number(host), host);
             Files.writeString(
-                    root.resolve("etc/hosts"), "127.0.0.1 localhost\n127.0.1.1 " + host + "." + DOMAIN + " " + host + "\n");
+                    root.resolve("etc/hosts"),
+                    "127.0.0.1 localhost\n127.0.1.1 " + host + "." + DOMAIN + " " + host + "\n");
             Files.writeString(
                     root.resolve("etc/resolv.conf"), "nameserver " + company.resolver() + "\nsearch " + DOMAIN + "\n");
             Files.copy(debian, root.resolve("root").resolve(debianName));

@@ -27,7 +27,8 @@ import org.trestle.deploy.support.TestResources;
 /** Pastes the guide's blocks on their machines, in order, and fills their placeholders from earlier output. */
 final class GuideReader {
     private static final Duration REPETITION_PAUSE = Duration.ofSeconds(1);
-    private static final Pattern PLACEHOLDER = Pattern.compile("(?<![A-Z$-])(TOKEN\\d?|USERNAME|PASSWORD|VERSION)(?![A-Z=])");
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile("(?<![A-Z$-])(TOKEN\\d?|USERNAME|PASSWORD|VERSION)(?![A-Z=])");
     private static final Pattern TOKEN = Pattern.compile(":5290 (trestle-\\S+)");
     private static final Pattern CREDENTIALS = Pattern.compile("Username *: (\\S+)\nPassword *: (\\S+)");
 
@@ -60,13 +61,15 @@ final class GuideReader {
         GuideBlock block = remaining.remove();
         Predicate<Shell.Result> isRight = result -> result.exit() == 0
                 && Stream.of(patterns)
-                        .allMatch(pattern -> Pattern.compile(pattern).matcher(result.text()).find());
+                        .allMatch(pattern ->
+                                Pattern.compile(pattern).matcher(result.text()).find());
         Instant deadline = Instant.now().plus(Await.TIMEOUT);
         for (String host : block.place().hosts()) {
             Shell.Result result = paste(block, List.of(host)).get(0);
             while (!isRight.test(result)) {
                 if (Instant.now().isAfter(deadline)) {
-                    pause(failure(block, host, result, "succeed and print " + List.of(patterns))); break;
+                    pause(failure(block, host, result, "succeed and print " + List.of(patterns)));
+                    break;
                 }
                 LockSupport.parkNanos(REPETITION_PAUSE.toNanos());
                 result = paste(block, List.of(host)).get(0);
@@ -162,6 +165,7 @@ final class GuideReader {
         t.printStackTrace(System.out);
         System.out.flush();
         java.io.File go = new java.io.File("/work/scratch/guidetest/go");
-        for (int i = 0; i < 90 && !go.delete() && !new java.io.File("/work/scratch/guidetest/nopause").exists(); i++) LockSupport.parkNanos(1_000_000_000L);
+        for (int i = 0; i < 90 && !go.delete() && !new java.io.File("/work/scratch/guidetest/nopause").exists(); i++)
+            LockSupport.parkNanos(1_000_000_000L);
     }
 }

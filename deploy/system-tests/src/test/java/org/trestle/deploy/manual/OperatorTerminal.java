@@ -78,7 +78,8 @@ final class OperatorTerminal implements AutoCloseable {
 
     private String text() {
         try {
-            return CONTROL.matcher(new String(Files.readAllBytes(screen), UTF_8)).replaceAll("");
+            return CONTROL.matcher(new String(Files.readAllBytes(screen), UTF_8))
+                    .replaceAll("");
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

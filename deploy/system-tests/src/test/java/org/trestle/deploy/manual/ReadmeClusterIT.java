@@ -111,7 +111,9 @@ final class ReadmeClusterIT {
         machines.run(
                 1,
                 "systemd-run --socket-property=ListenStream=%d /usr/lib/systemd/systemd-socket-proxyd %s"
-                        .formatted(FORWARDED_PORT, find("`(127\\.0\\.0\\.1:\\d+)`", readme).group(1)));
+                        .formatted(
+                                FORWARDED_PORT,
+                                find("`(127\\.0\\.0\\.1:\\d+)`", readme).group(1)));
         exchangeStanzas(alice, bridge, find("Secret\\s*: (\\S+)", transcript).group(1));
         relayPackets(alice);
     }

@@ -9,7 +9,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.address.IdnConverter;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.NodeConfig;
@@ -90,8 +89,10 @@ public record HttpsOrigin(
             return hosts.isEmpty() ? null : hosts.get(0);
         }
         Map<String, Destination> known = destinations.get();
-        List<String> own =
-                Stream.ofNullable(domain).map(node::hostName).filter(hosts::contains).toList();
+        List<String> own = Stream.ofNullable(domain)
+                .map(node::hostName)
+                .filter(hosts::contains)
+                .toList();
         return Stream.of(
                         hosts.stream().filter(host -> known.get(host) == Destination.CLUSTER),
                         own.stream().filter(known::containsKey),

@@ -52,7 +52,11 @@ public final class CertificateReloader implements AutoCloseable {
      * {@link LocalNodeSettingsManager}.
      */
     public CertificateReloader(
-            List<NodeConfig.Tls> configured, LocalNodeSettingsManager changes, Runnable renew, Timers timers, MeterRegistry registry) {
+            List<NodeConfig.Tls> configured,
+            LocalNodeSettingsManager changes,
+            Runnable renew,
+            Timers timers,
+            MeterRegistry registry) {
         this.monitor = new BackgroundTaskHealth("certificate-file-watch", registry);
         this.configured = configured;
         this.changes = changes;

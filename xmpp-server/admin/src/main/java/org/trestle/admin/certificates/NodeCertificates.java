@@ -21,7 +21,6 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SniKeyManager;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.CertificateChain;
 import org.trestle.runtime.pki.CertificateChecks;

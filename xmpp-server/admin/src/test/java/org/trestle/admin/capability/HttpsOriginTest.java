@@ -54,7 +54,8 @@ final class HttpsOriginTest {
 
     @ParameterizedTest
     @CsvSource({
-        // The certificate's names, those that lead to the cluster, those that lead elsewhere, and the host of the links.
+        // The certificate's names, those that lead to the cluster, those that lead elsewhere, and the host of the
+        // links.
         "example.com node1.example.com, example.com node1.example.com, '', example.com",
         "example.com node1.example.com, node1.example.com, example.com, node1.example.com",
         "example.com node1.example.com, '', example.com node1.example.com, node1.example.com",
@@ -65,7 +66,8 @@ final class HttpsOriginTest {
         "example.com node2.example.com node1.example.com, node2.example.com node1.example.com, '', node1.example.com",
         "example.com, node1.example.com, example.com, example.com"
     })
-    void linksNameAHostThatLeadsToTheCluster(String certified, String here, String elsewhere, String expected) throws Exception {
+    void linksNameAHostThatLeadsToTheCluster(String certified, String here, String elsewhere, String expected)
+            throws Exception {
         X509Certificate certificate = TestCa.root("Test CA")
                 .issue(new TestCa.CertificateSpec("CN=node", certified.split(" ")))
                 .certificate();

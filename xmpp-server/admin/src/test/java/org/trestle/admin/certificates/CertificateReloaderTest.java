@@ -41,8 +41,10 @@ final class CertificateReloaderTest {
     void reloadsOnceWhenTheTimeIsCorrected(@TempDir Path data) throws Exception {
         MeterRegistry registry = new SimpleMeterRegistry();
         AtomicInteger reloads = new AtomicInteger();
-        try (LocalNodeSettingsManager changes = new LocalNodeSettingsManager(data, LocalNodeSettings.NEW, folders -> {}, registry);
-                CertificateReloader reloader = new CertificateReloader(List.of(), changes, reloads::incrementAndGet, timers, registry)) {
+        try (LocalNodeSettingsManager changes =
+                        new LocalNodeSettingsManager(data, LocalNodeSettings.NEW, folders -> {}, registry);
+                CertificateReloader reloader =
+                        new CertificateReloader(List.of(), changes, reloads::incrementAndGet, timers, registry)) {
             machine.advance(Duration.ofHours(1));
             reloader.poll();
             changes.runAndWait(() -> assertEquals(0, reloads.get()));

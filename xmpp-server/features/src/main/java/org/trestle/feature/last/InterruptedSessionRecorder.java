@@ -52,7 +52,11 @@ public final class InterruptedSessionRecorder implements AutoCloseable {
         this.ended = ended;
         this.started = timers.now();
         this.writer = new ClusterTask(
-                cluster, timers, new BackgroundTaskHealth("interrupted-sessions", registry), () -> true, this::writeBatch);
+                cluster,
+                timers,
+                new BackgroundTaskHealth("interrupted-sessions", registry),
+                () -> true,
+                this::writeBatch);
         writer.request(Duration.ZERO);
     }
 

@@ -14,7 +14,6 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.csv.ColumnNames;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -123,7 +122,8 @@ public final class RosterImportCommands {
             if (row.field(column).isEmpty() || (column != first && !isContact(table, column))) {
                 continue;
             }
-            if (!(Jid.parse(UserNameArguments.complete(row.field(column), primaryDomain.get())) instanceof BareJid jid)) {
+            if (!(Jid.parse(UserNameArguments.complete(row.field(column), primaryDomain.get()))
+                    instanceof BareJid jid)) {
                 return "field " + (column + 1) + " is not of the form user@domain";
             }
             if (accounts.status(jid.toString()).isGuest()) {

@@ -177,7 +177,12 @@ final class LastActivityTest {
         node.tables.commit(change.build());
         cluster.settle();
         InterruptedSessionRecorder recorder = new InterruptedSessionRecorder(
-                node, node.accounts, () -> Set.of(bob, "deleted@" + SERVER), crash, cluster.timers, new SimpleMeterRegistry());
+                node,
+                node.accounts,
+                () -> Set.of(bob, "deleted@" + SERVER),
+                crash,
+                cluster.timers,
+                new SimpleMeterRegistry());
         try (recorder) {
             cluster.timers.advance(Duration.ofSeconds(15));
             cluster.settle();

@@ -44,7 +44,8 @@ public record MisplacedCertificateCheck(
                         CertificateProblem.Kind.NAME_MISSING,
                         name,
                         "the certificate " + own.certificateFile() + " is for " + other + ", the name of " + peer.name()
-                                + ", and not for " + name + ", the name of this node: browsers and call bridges that use "
+                                + ", and not for " + name
+                                + ", the name of this node: browsers and call bridges that use "
                                 + "this name refuse it",
                         "obtain a certificate for both the domain and this name, and run \"xmpp certs <key> <crt>\""));
             }

@@ -44,12 +44,12 @@ public final class ClusterDnsTopologyProvider {
             ClusterWideSettingsStore settings,
             NodeConfig.Listen listen,
             Supplier<List<KnownRelay>> relays,
-BooleanSupplier isProxied) {
+            BooleanSupplier isProxied) {
         this.cluster = cluster;
         this.settings = settings;
         this.listen = listen;
         this.relays = relays;
-this.isProxied = isProxied;
+        this.isProxied = isProxied;
     }
 
     /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
@@ -79,7 +79,7 @@ this.isProxied = isProxied;
                     peer.client().port(),
                     relay(peer),
                     !site.isEmpty() && !site.equals(peer.placement().site()),
-isNamedAfterProxy ? null : publicNames.unshared(peer.id())));
+                    isNamedAfterProxy ? null : publicNames.unshared(peer.id())));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()

@@ -78,12 +78,12 @@ public final class DnsCheck {
     public DnsCheck(
             ClusterDnsTopologyProvider topologySource,
             DnsResolver resolver,
-LinkHostResolver links,
+            LinkHostResolver links,
             ClusterQuery clusterQuery,
             Executor executor) {
         this.topologySource = topologySource;
         this.resolver = resolver;
-this.links = links;
+        this.links = links;
         this.clusterQuery = clusterQuery;
         this.executor = executor;
         clusterQuery.register(

@@ -15,14 +15,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.admin.capability.HttpsOrigin.Destination;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.ResolverAddress;
 import org.trestle.feature.federation.admin.RemoteXmppServerResolver;
 import org.trestle.operations.dns.ExpectedRecords.SrvService;
 import org.trestle.operations.dns.ExpectedRecords.ZoneRecord;
 import org.trestle.operations.dns.LinkHostResolver.LinkHost;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.DurationText;
@@ -72,7 +70,10 @@ final class DnsLinter {
 
     /** @param link the host of this node's links, which the survey includes; null to check none */
     static List<DiagnosticFinding> findings(
-            SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes, @Nullable LinkHost link) {
+            SrvRepliesByResolver survey,
+            List<ZoneRecord> lines,
+            Map<String, Set<InetAddress>> nodes,
+            @Nullable LinkHost link) {
         DnsLinter lint = new DnsLinter(survey, lines, nodes);
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
@@ -92,7 +93,8 @@ final class DnsLinter {
         String subject = "the links for invitations, uploads and calls name " + link.host();
         String alternative = link.host().equals(link.ownName())
                 ? ""
-                : "install a certificate that includes " + link.ownName() + " and publish that name (\"dns expected\"), or ";
+                : "install a certificate that includes " + link.ownName()
+                        + " and publish that name (\"dns expected\"), or ";
         Set<InetAddress> addresses = survey.addresses(host);
         if (replies.stream().noneMatch(DnsReply::answered)) {
             unanswered(Set.of(), link.host());
@@ -103,7 +105,8 @@ final class DnsLinter {
                     Set.of(),
                     subject + ", but this cluster does not answer at its address " + describe(addresses) + " on port "
                             + link.port(),
-                    alternative + "correct the address of " + link.host() + "; if it is a proxy's or a NAT's, forward that "
+                    alternative + "correct the address of " + link.host()
+                            + "; if it is a proxy's or a NAT's, forward that "
                             + "port to the nodes, or set trestle.node.web-port to the one that is forwarded");
         }
     }

@@ -1,6 +1,5 @@
 package org.trestle.operations.dns;
 
-import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -161,7 +160,13 @@ final class ExpectedRecords {
             translated.add(
                     relay == null || isNamed
                             ? node
-                            : new Node(node.name(), relay.host(), node.clientPort(), relay, node.isRemote(), node.publicName()));
+                            : new Node(
+                                    node.name(),
+                                    relay.host(),
+                                    node.clientPort(),
+                                    relay,
+                                    node.isRemote(),
+                                    node.publicName()));
         }
         ClusterTopology outside = new ClusterTopology(
                 topology.domains(),
@@ -186,7 +191,7 @@ final class ExpectedRecords {
                         "_xmpps-client._tcp." + domain,
                         node.priority() + 5,
                         topology.sharedPort(),
-target(node, primary));
+                        target(node, primary));
             }
         }
     }

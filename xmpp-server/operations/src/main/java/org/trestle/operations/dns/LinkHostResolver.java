@@ -65,7 +65,7 @@ public final class LinkHostResolver implements AutoCloseable {
             ClusterDnsTopologyProvider topologySource,
             DnsResolver resolver,
             BiPredicate<String, InetAddress> probe,
-BooleanSupplier hasOperatorUrl,
+            BooleanSupplier hasOperatorUrl,
             Timers timers,
             Executor executor) {}
 
@@ -134,7 +134,9 @@ BooleanSupplier hasOperatorUrl,
     /** Resolves and probes the hosts again. Returns null if the links do not contain a name that this node chooses. Blocks. */
     @Nullable
     LinkHost verify(ClusterTopology topology) {
-        if (dependencies.hasOperatorUrl().getAsBoolean() || origin.edges().get() != null || candidates(topology).isEmpty()) {
+        if (dependencies.hasOperatorUrl().getAsBoolean()
+                || origin.edges().get() != null
+                || candidates(topology).isEmpty()) {
             return null;
         }
         Map<String, Set<InetAddress>> addresses = resolve(topology, true);
@@ -144,9 +146,11 @@ BooleanSupplier hasOperatorUrl,
             return null;
         }
         Set<InetAddress> own = addresses.get(host);
-        boolean leadsToCluster = own != null && (destinations.get(host) == Destination.CLUSTER
-                || (!host.equals(addresses.keySet().iterator().next()) && isForwarded(host, own, true)));
-        return new LinkHost(host, origin.node().webPort(), leadsToCluster, origin.node().hostName(domain));
+        boolean leadsToCluster = own != null
+                && (destinations.get(host) == Destination.CLUSTER
+                        || (!host.equals(addresses.keySet().iterator().next()) && isForwarded(host, own, true)));
+        return new LinkHost(
+                host, origin.node().webPort(), leadsToCluster, origin.node().hostName(domain));
     }
 
     /** Updates the destinations, and returns the addresses of the hosts. */
@@ -177,7 +181,7 @@ BooleanSupplier hasOperatorUrl,
             found.put(preferred, Destination.CLUSTER);
         }
         destinations = Map.copyOf(found);
-return addresses;
+        return addresses;
     }
 
     /** Returns whether a proxy or a NAT at these addresses forwards the host. A success holds until the addresses change. */
@@ -186,7 +190,8 @@ return addresses;
         Duration pause = PROBE_INTERVAL.first();
         if (last != null && !isRequested && last.addresses().equals(addresses)) {
             if (last.succeeded()
-                    || dependencies.timers().nanos() - last.nanos() < last.pause().toNanos()) {
+                    || dependencies.timers().nanos() - last.nanos()
+                            < last.pause().toNanos()) {
                 return last.succeeded();
             }
             pause = PROBE_INTERVAL.after(last.pause());

@@ -33,7 +33,8 @@ record SrvRepliesByResolver(Map<SrvService, List<List<DnsReply>>> services, Map<
     }
 
     /** @param otherHosts the hosts to resolve besides the targets and the domains */
-    static CompletionStage<SrvRepliesByResolver> of(DnsResolver resolver, List<SrvService> wanted, List<Name> otherHosts) {
+    static CompletionStage<SrvRepliesByResolver> of(
+            DnsResolver resolver, List<SrvService> wanted, List<Name> otherHosts) {
         Map<SrvService, CompletionStage<List<List<DnsReply>>>> pendingReplies = new LinkedHashMap<>();
         for (SrvService service : wanted) {
             Name name = DnsReply.name(service.owner());
@@ -48,8 +49,8 @@ record SrvRepliesByResolver(Map<SrvService, List<List<DnsReply>>> services, Map<
             pendingReplies.put(service, all(servers));
         }
         return all(pendingReplies)
-                .thenCompose(services ->
-                        all(hosts(resolver, services, otherHosts)).thenApply(hosts -> new SrvRepliesByResolver(services, hosts)));
+                .thenCompose(services -> all(hosts(resolver, services, otherHosts))
+                        .thenApply(hosts -> new SrvRepliesByResolver(services, hosts)));
     }
 
     private static Map<Name, CompletionStage<List<DnsReply>>> hosts(

@@ -113,13 +113,14 @@ public final class UserCommands {
         String jid = bareJid(request.argument(0));
         String name = jid.substring(0, jid.indexOf('@'));
         if (!accounts.exists(jid)
-                && OperatorAccountStore.list(cluster.tables()).stream().anyMatch(operator -> operator.name().equals(name))) {
+                && OperatorAccountStore.list(cluster.tables()).stream()
+                        .anyMatch(operator -> operator.name().equals(name))) {
             ReadBarrier.await(cluster, request);
             if (!accounts.exists(jid)) {
                 throw new ConsoleException(
                         ErrorCategory.MISSING,
-                        "there is no user " + jid + ", but " + name + " is an operator account; change its password with \"user passwd "
-                                + name + "\"");
+                        "there is no user " + jid + ", but " + name
+                                + " is an operator account; change its password with \"user passwd " + name + "\"");
             }
         }
         String password = request.secret(PASSWORD_FILE, "password", true);

@@ -80,10 +80,18 @@ final class DnsLinterTest {
                 0,
                 8443);
         assertEquals(
-                List.of("0 1 5222 chat1.example.net.", "0 1 5222 vm-2.internal.", "chat1.example.net. 10.61.7.1", "turn-vm-2.example.com. 203.0.113.2"),
+                List.of(
+                        "0 1 5222 chat1.example.net.",
+                        "0 1 5222 vm-2.internal.",
+                        "chat1.example.net. 10.61.7.1",
+                        "turn-vm-2.example.com. 203.0.113.2"),
                 clientRecords(ExpectedRecords.lines(site)));
         assertEquals(
-                List.of("0 1 5222 chat1.example.net.", "0 1 5222 chat2.example.net.", "chat1.example.net. 10.61.7.1", "chat2.example.net. 203.0.113.2"),
+                List.of(
+                        "0 1 5222 chat1.example.net.",
+                        "0 1 5222 chat2.example.net.",
+                        "chat1.example.net. 10.61.7.1",
+                        "chat2.example.net. 203.0.113.2"),
                 clientRecords(ExpectedRecords.publicLines(site)));
     }
 

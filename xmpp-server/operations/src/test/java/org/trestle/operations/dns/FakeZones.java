@@ -115,11 +115,16 @@ public final class FakeZones {
             Cluster cluster, ClusterWideSettingsStore settings, LocalNodeSettingsManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
-        ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false);
+        ClusterDnsTopologyProvider sites =
+                new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false);
         AdvertisedAddress address = AdvertisedAddress.configured("10.61.7.1", "trestle.node.address");
         LinkHostResolver links = new LinkHostResolver(
-                new HttpsOrigin(new NodeConfig.Identity("xmpp1", address, 5222, 5290, null, 8443, 5223, 0, 5269), () -> null, host -> null),
-                new LinkHostResolver.Dependencies(sites, resolver, (host, at) -> false, () -> false, new SimTimers(), Runnable::run));
+                new HttpsOrigin(
+                        new NodeConfig.Identity("xmpp1", address, 5222, 5290, null, 8443, 5223, 0, 5269),
+                        () -> null,
+                        host -> null),
+                new LinkHostResolver.Dependencies(
+                        sites, resolver, (host, at) -> false, () -> false, new SimTimers(), Runnable::run));
         DnsCheck check = new DnsCheck(sites, resolver, links, new ClusterQuery(cluster), Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> bridgesConnected);
     }

@@ -1,9 +1,7 @@
 package org.trestle.runtime.pki;
 
-import io.netty.util.NetUtil;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
@@ -24,7 +22,8 @@ public record CertificateValidator(
     public static CertificateValidator of(NodeConfig config) {
         return new CertificateValidator(
                 config.tlsProvider(),
-                HostName.configured(config.node().publicName(), config.node().client().host()));
+                HostName.configured(
+                        config.node().publicName(), config.node().client().host()));
     }
 
     /**

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
-import org.trestle.runtime.shell.Utf8Input;
 
 /**
  * A terminal that also looks up file names in the node's {@code pki} directory, whose files {@code pki list} and SFTP

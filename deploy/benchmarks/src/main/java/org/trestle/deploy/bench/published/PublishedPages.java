@@ -65,7 +65,8 @@ final class PublishedPages {
 
                 """).append(origins(all)).append(Goal.section(all));
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
-                .append(results.fill(workload.conditions + " Samples per server: " + results.sampleCounts() + ". Load average: {load}.\n\n"))
+                .append(results.fill(workload.conditions + " Samples per server: " + results.sampleCounts()
+                        + ". Load average: {load}.\n\n"))
                 .append(results.table())
                 .append(workload == PublishedWorkload.PAIRED ? PairedControls.warning(results) : "")
                 .append(comparisonWithBaseline(results)));

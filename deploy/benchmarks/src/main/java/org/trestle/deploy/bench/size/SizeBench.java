@@ -18,7 +18,8 @@ public final class SizeBench {
             "Each node has the heap and the number of event loops of a [recommended configuration](../how-to/sizing.md),"
                     + " but all share the host's cores. Every user has its own account, {contacts} contacts who are online and a room of five, and sends one"
                     + " archived message per minute, to the room or to a contact. After a warm-up of {seconds} s, that is measured for as long before the leader is killed, and again after its users have resumed."
-+ " The users become available in waves of " + SizeWorkload.DEPARTMENTS_AT_ONCE + " departments, so the figures do not cover everybody arriving at once.";
+                    + " The users become available in waves of " + SizeWorkload.DEPARTMENTS_AT_ONCE
+                    + " departments, so the figures do not cover everybody arriving at once.";
 
     private static final int NODES = 3;
 

@@ -26,7 +26,8 @@ final class LeaseFenceTest {
             LeaseFence fence = new LeaseFence(leases, new RouteMeters(new SimpleMeterRegistry()));
             cluster.node(0).connector("cb1", "former", false);
             Instant sent = cluster.timers.now().minusMillis(1);
-            await(leases.update(BRIDGE.domain(), lease -> lease.vacated(Lease.Cause.SWITCHED, cluster.timers.now(), "")));
+            await(leases.update(
+                    BRIDGE.domain(), lease -> lease.vacated(Lease.Cause.SWITCHED, cluster.timers.now(), "")));
             cluster.settle();
             cluster.node(0).connector("cb1", "successor", false);
 

@@ -63,7 +63,8 @@ public final class AcmeDnsNameSelector {
                     .forEach(found::add);
             NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);
             cluster.status().servers().stream()
-                    .map(peer -> HostName.configured(publicNames.of(peer.id()), peer.client().host()))
+                    .map(peer -> HostName.configured(
+                            publicNames.of(peer.id()), peer.client().host()))
                     .filter(Objects::nonNull)
                     .forEach(found::add);
             found.stream()
