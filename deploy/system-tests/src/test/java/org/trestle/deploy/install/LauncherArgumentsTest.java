@@ -126,9 +126,11 @@ final class LauncherArgumentsTest {
                 javaArguments("run").containsAll(List.of("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching")),
                 "cached machine code may not run on this processor");
         assertEquals(
-                option.equals("AOTCache"),
-                javaArguments("run").contains("-XX:Tier2InvokeNotifyFreqLog=15"),
-                "only cached profiles let a method wait for the optimizing compiler in fast code");
+                List.of(),
+                javaArguments("run").stream()
+                        .filter(argument -> argument.startsWith("-XX:Tier"))
+                        .toList(),
+                "postponing the optimizing compiler makes a running node slower");
 
         Files.writeString(lib.resolve("core.jar"), "changed");
         assertFalse(javaArguments("run").contains(cache));
