@@ -1,5 +1,8 @@
 # The routes of Traefik 3.6 or later in front of a Trestle cluster. traefik.yml defines the entry points.
 #
+# Traefik leaves the connections to a machine that has lost power open, so their peers wait for their own timeouts, often for
+# minutes. The example for HAProxy closes them.
+#
 # Enter your own addresses, names and files in place of these:
 #   10.0.0.1 to 10.0.0.3         the nodes
 #   example.com                  a name in the nodes' certificate, and the name of this site
