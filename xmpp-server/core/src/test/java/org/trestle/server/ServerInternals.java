@@ -21,7 +21,7 @@ public final class ServerInternals {
 
     private final RoutingAndSessionWiring core;
 
-    public ServerInternals(RoutingAndSessionWiring core) {
+    ServerInternals(RoutingAndSessionWiring core) {
         this.core = core;
     }
 

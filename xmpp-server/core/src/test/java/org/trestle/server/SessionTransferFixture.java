@@ -12,12 +12,12 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 
-/** The cluster and the helpers of {@code SessionTransferTest}, and of its counterpart with features. */
+/** The cluster and the helpers of {@link SessionTransferTest}, and of its counterpart with features. */
 public abstract class SessionTransferFixture extends ReplicatedClusterFixture {
     static final Duration STEP = Duration.ofMillis(100);
     static final int MAX_STEPS = 300;
 
-    public StreamDrainer evacuation(int node) {
+    StreamDrainer evacuation(int node) {
         return cluster.node(node).core.drainer();
     }
 
@@ -35,7 +35,7 @@ public abstract class SessionTransferFixture extends ReplicatedClusterFixture {
         until(() -> cluster.node(node).core.remaining().equals(DrainProgress.NOTHING));
     }
 
-    public void shutDown(int node) throws Exception {
+    void shutDown(int node) throws Exception {
         CompletableFuture<Void> done = evacuation(node).transferForShutdown().toCompletableFuture();
         until(done::isDone);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.StanzaError;
 
-/** Draining components and sessions that cannot be resumed. {@code SessionTransferTest} covers resumable sessions. */
+/** Draining components and sessions that cannot be resumed. {@link SessionTransferTest} covers resumable sessions. */
 final class StreamDrainerTest extends StreamDrainerFixture {
 
     @Test

@@ -278,7 +278,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** One server. */
     public final class Node extends TestNodeBus implements Cluster {
-        public final ReplicatedLog end;
+        final ReplicatedLog end;
         public final StateMachineTables tables;
         public final StateMachineSessionDirectory directory;
         public final StandbySelector standbys;
@@ -290,7 +290,7 @@ public final class TestCluster implements AutoCloseable {
         public final ReplicatedStore store;
         public final RoutingAndSessionWiring core;
         public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        public final long epoch;
+        final long epoch;
         private final MemberRecord member;
         /** The refused logins that were reported to the operator. */
         public final List<String> refusals = new CopyOnWriteArrayList<>();
@@ -309,7 +309,7 @@ public final class TestCluster implements AutoCloseable {
         public volatile boolean serving = true;
         public volatile boolean leads;
         public volatile boolean withdrawn;
-        public volatile boolean keepsSessions;
+        volatile boolean keepsSessions;
         /** How often this node has sent an RPC or registered an RPC handler. */
         public final AtomicInteger questions = new AtomicInteger();
 
@@ -425,7 +425,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public ReturnedFrame returned(NodeId destination, ByteBuf frame) {
+        ReturnedFrame returned(NodeId destination, ByteBuf frame) {
             return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex());
         }
 
@@ -435,7 +435,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Node other(NodeId node) {
+        Node other(NodeId node) {
             return nodes.stream()
                     .filter(candidate -> candidate.id.equals(node))
                     .findFirst()

@@ -35,8 +35,8 @@ public final class TestEventLoops {
     /** No loop starts a task while another thread holds this lock. */
     private final Object pause = new Object();
 
-    public final EventLoopGroup clients = newGroup(3);
-    public final EventLoopGroup bus = newGroup(2);
+    final EventLoopGroup clients = newGroup(3);
+    final EventLoopGroup bus = newGroup(2);
 
     private EventLoopGroup newGroup(int threads) {
         return new MultiThreadIoEventLoopGroup(threads, LocalIoHandler.newFactory()) {

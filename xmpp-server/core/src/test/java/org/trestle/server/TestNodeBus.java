@@ -78,7 +78,7 @@ public abstract class TestNodeBus implements NodeBus {
 
     public volatile boolean cutOff;
 
-    public volatile boolean congested;
+    volatile boolean congested;
 
     private final AtomicLong frames;
 
@@ -102,7 +102,7 @@ public abstract class TestNodeBus implements NodeBus {
         this.frames = frames;
     }
 
-    public abstract TestNodeBus other(NodeId node);
+    abstract TestNodeBus other(NodeId node);
 
     /** Keeps a frame from overtaking the log entry that has caused it. A test that wants that makes a node lag. */
     abstract void awaitCurrentEntry();
@@ -111,7 +111,7 @@ public abstract class TestNodeBus implements NodeBus {
     public abstract EventExecutor loop();
 
     /** Stamps a frame with the current time and log index, for the case that it is returned to this node. */
-    public abstract ReturnedFrame returned(NodeId destination, ByteBuf frame);
+    abstract ReturnedFrame returned(NodeId destination, ByteBuf frame);
 
     public void congested(boolean now) {
         congested = now;
