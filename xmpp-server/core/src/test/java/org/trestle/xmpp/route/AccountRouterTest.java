@@ -36,7 +36,7 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
 final class AccountRouterTest {
     private static final String BOB = "bob@trestle.test";
     private static final Jid ALICE = Jid.of("alice@trestle.test/a");
-    private static final NodeId HERE = new NodeId("here");
+    private static final NodeId HERE = new NodeId("0000000000000001");
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final List<Binding> sessions = new ArrayList<>();
@@ -131,7 +131,7 @@ final class AccountRouterTest {
     @Test
     void onlyAMessageThatMayHaveArrivedIsStoredWhenItsNodeIsUnreachable() {
         storesMessages = true;
-        bind("far", new NodeId("other"), SessionAvailabilityCodec.available(0));
+        bind("far", new NodeId("0000000000000002"), SessionAvailabilityCodec.available(0));
         unreachable.add("far");
         assertEquals("recipient-unavailable", route(chat(BOB)));
 

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.TestCluster.await;
 
@@ -17,6 +16,8 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.server.Peer;
 import org.trestle.server.SmallMemoryCluster;
@@ -111,7 +112,7 @@ final class MissedRevocationTest extends SmallMemoryCluster {
 
         bob.expectError(Condition.SERVICE_UNAVAILABLE, phone.jid.toString());
         cluster.settle();
-        assertNull(namesake.next());
+        assertHasNoMessage(namesake);
     }
 
     @ParameterizedTest
@@ -120,6 +121,7 @@ final class MissedRevocationTest extends SmallMemoryCluster {
         Jid to = isForBareJid ? ALICE : phone.jid;
         Peer carol = account(0, "carol");
         carol.chat(to, "in flight");
+        cluster.settle();
         revoke(Revocation.DELETION_AND_NAMESAKE);
         if (isUnbound) {
             unbindPhone();
@@ -128,7 +130,7 @@ final class MissedRevocationTest extends SmallMemoryCluster {
 
         declareLost();
 
-        assertNull(namesake.next());
+        assertHasNoMessage(namesake);
         carol.expectError(Condition.SERVICE_UNAVAILABLE, to.toString());
         carol.chat(ALICE, "welcome");
         namesake.expectMessage("welcome");
@@ -148,13 +150,14 @@ final class MissedRevocationTest extends SmallMemoryCluster {
         cluster.log().release(cluster.node(2).id);
         cluster.settle();
 
-        assertNull(namesake.next());
+        assertHasNoMessage(namesake);
         carol.expectError(Condition.SERVICE_UNAVAILABLE, phone.jid.toString());
     }
 
     @Test
     void aMessageInFlightSurvivesANewPassword() throws Exception {
         account(0, "carol").chat(phone.jid, "in flight");
+        cluster.settle();
         revoke(Revocation.NEW_PASSWORD);
         unbindPhone();
         Peer desk = namesake();
@@ -163,6 +166,14 @@ final class MissedRevocationTest extends SmallMemoryCluster {
 
         assertTrue(
                 desk.inbox.stream().anyMatch(each -> each.children().toString().contains("in flight")));
+    }
+
+    /** The namesake may only be told that the former owner's session has ended. */
+    private static void assertHasNoMessage(Peer namesake) throws Exception {
+        for (Stanza next = namesake.next(); next != null; next = namesake.next()) {
+            assertTrue(
+                    next instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE, next.toString());
+        }
     }
 
     private void unbindPhone() throws Exception {

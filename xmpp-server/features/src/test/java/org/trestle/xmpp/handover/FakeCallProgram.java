@@ -193,6 +193,7 @@ public final class FakeCallProgram {
             if (roles.isEmpty() && !config.containsKey("persistentroom")) {
                 affiliations.clear();
                 config.clear();
+                isLocked = false;
             }
         }
     }

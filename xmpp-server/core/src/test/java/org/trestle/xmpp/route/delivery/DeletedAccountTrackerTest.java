@@ -15,6 +15,7 @@ final class DeletedAccountTrackerTest {
     private static final Jid ALICE = Jid.of("alice@" + TestCluster.DOMAIN);
     private static final Jid BOB = Jid.of("bob@" + TestCluster.DOMAIN);
     private static final String PASSWORD = "a password that is good";
+    private static final int ACCOUNTS_PER_COMMIT = 512;
 
     private final TestCluster cluster = new TestCluster(1);
     private final TestCluster.Node node = cluster.node(0);
@@ -47,14 +48,16 @@ final class DeletedAccountTrackerTest {
         await(node.accounts.del(ALICE.toString()));
         add(ALICE);
         byte[] row = node.tables.get(Sessions.ACCOUNTS, BOB.toString()).value();
-        Change.Builder additions = Change.of();
-        Change.Builder deletions = Change.of();
-        for (int i = 0; i < DeletedAccountTracker.MAX_ACCOUNTS; i++) {
-            additions.put(Sessions.ACCOUNTS, i + "@" + TestCluster.DOMAIN, row);
-            deletions.delete(Sessions.ACCOUNTS, i + "@" + TestCluster.DOMAIN);
+        for (int first = 0; first < DeletedAccountTracker.MAX_ACCOUNTS; first += ACCOUNTS_PER_COMMIT) {
+            Change.Builder additions = Change.of();
+            Change.Builder deletions = Change.of();
+            for (int i = first; i < first + ACCOUNTS_PER_COMMIT; i++) {
+                additions.put(Sessions.ACCOUNTS, i + "@" + TestCluster.DOMAIN, row);
+                deletions.delete(Sessions.ACCOUNTS, i + "@" + TestCluster.DOMAIN);
+            }
+            await(node.tables.commit(additions.build()));
+            await(node.tables.commit(deletions.build()));
         }
-        await(node.tables.commit(additions.build()));
-        await(node.tables.commit(deletions.build()));
 
         assertTrue(tracker.wasSentToDeletedAccount(ALICE, sent));
         assertFalse(tracker.wasSentToDeletedAccount(BOB, sent));
