@@ -11,6 +11,7 @@ public final class ResultUnits {
     public static final String MEMORY = "resident memory in MiB";
     public static final String BRIDGE_MESSAGE = "CPU µs/message to a client";
     public static final String BRIDGE_REQUEST = "CPU µs/IQ round trip";
+    public static final String THROUGH_CONNECTOR = "through a connector, ";
     public static final String ARRIVAL = "CPU ms/user";
     public static final String REFUSED = "stanzas refused in the first two minutes";
     public static final String FIRST_MINUTE = "first minute after a start, CPU per message relative to the steady cost";

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.DoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -170,6 +171,22 @@ public final class Results {
 
     public List<Row> rows() {
         return List.copyOf(rows.values());
+    }
+
+    /** Returns the first row with this unit whose title begins with {@code title}, unless the server has failed its workload. */
+    public Optional<Row> completeRow(String server, String title, String unit) {
+        return rows().stream()
+                .filter(row -> row.title().startsWith(title) && row.unit().equals(unit))
+                .findFirst()
+                .filter(row -> row.median(server) != null)
+                .filter(row -> rows().stream()
+                        .noneMatch(other -> other.title().equals(row.title())
+                                && other.failures().containsKey(server)));
+    }
+
+    /** Returns the server's median in a {@linkplain #completeRow complete row}. */
+    public Optional<Double> completeMedian(String server, String title, String unit) {
+        return completeRow(server, title, unit).map(row -> row.median(server)).map(Workload.Sample::value);
     }
 
     /** Returns the names of the servers. */

@@ -29,8 +29,6 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * one stanza in flight. Trestle is also measured with a connector, whose CPU time counts.
  */
 final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
-    static final String THROUGH_CONNECTOR = "through a connector, ";
-
     private static final double TARGET = 0.2;
     private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
@@ -92,7 +90,7 @@ final class BridgeWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
                 List<Long> processes = new ArrayList<>(server.processes());
                 processes.addAll(connector.ids());
                 FocusComponent bridge = FocusComponent.connect(generator, server, 2, cluster.connector());
-                addLoads(THROUGH_CONNECTOR, bridge, processes);
+                addLoads(ResultUnits.THROUGH_CONNECTOR, bridge, processes);
             }
             for (Load load : loads) {
                 load.driver.saturate(options.bridgeClients());

@@ -11,14 +11,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Reads the scheduler's exact CPU time of the threads of some processes, except for the JIT compilers. */
+/** Reads the scheduler's exact CPU time of the threads of some processes. */
 final class CpuMeter {
     private final List<Long> processes;
+    private final boolean omitsCompilers;
     private final Map<Path, Long> lastNanos = new HashMap<>();
     private final Set<Path> compilers = new HashSet<>();
 
-    CpuMeter(List<Long> processes) {
+    private CpuMeter(List<Long> processes, boolean omitsCompilers) {
         this.processes = processes;
+        this.omitsCompilers = omitsCompilers;
+    }
+
+    static CpuMeter ofAllThreads(List<Long> processes) {
+        return new CpuMeter(processes, false);
+    }
+
+    static CpuMeter withoutCompilers(List<Long> processes) {
+        return new CpuMeter(processes, true);
     }
 
     /** Returns the nanoseconds since the previous call. They omit threads that have ended meanwhile. */
@@ -36,7 +46,8 @@ final class CpuMeter {
 
     private long lap(Path thread) throws IOException {
         try {
-            if (!lastNanos.containsKey(thread)
+            if (omitsCompilers
+                    && !lastNanos.containsKey(thread)
                     && Files.readString(thread.resolve("comm")).contains("CompilerThre")) {
                 compilers.add(thread);
             }

@@ -50,12 +50,13 @@ public final class PairedBench {
     /** While a control fails, a run continues for up to this many times its rounds. */
     private static final int MAX_ROUNDS_FACTOR = 3;
 
+    private static final int CLIENTS = 60;
     private static final int BASELINE = 0;
     private static final int CONTROL = 1;
     private static final int WARM_UP_IN_FLIGHT = 24;
 
     /** A second's stanzas must on average be delivered within this time. Otherwise the host is saturated. */
-    private static final Duration MAX_SLICE = Duration.ofMillis(1500);
+    static final Duration MAX_SLICE = Duration.ofMillis(1500);
 
     private final Path scratch;
     private final List<Build> builds = new ArrayList<>();
@@ -102,7 +103,7 @@ public final class PairedBench {
         return new PairedBench(distribution, scratch, arguments)::run;
     }
 
-    private static Path distributionAt(String option, String directory) {
+    static Path distributionAt(String option, String directory) {
         if (directory.isEmpty() || !Files.isExecutable(Path.of(directory, "bin/trestle"))) {
             throw new IllegalArgumentException(
                     option + " needs the directory of a distribution, which contains bin/trestle");
@@ -110,7 +111,7 @@ public final class PairedBench {
         return Path.of(directory);
     }
 
-    private static String versionOf(Path distribution) {
+    static String versionOf(Path distribution) {
         return BuildInfo.read(distribution.resolve("lib")).version();
     }
 
@@ -150,10 +151,11 @@ public final class PairedBench {
         List<PairedCluster> clusters = new ArrayList<>();
         try {
             for (Build build : order) {
-                clusters.add(new PairedCluster(build.distribution, scratch, clusters.size()));
+                clusters.add(PairedCluster.withoutOptimizer(build.distribution, scratch, clusters.size()));
             }
             inParallel(clusters, cluster -> {
                 cluster.start();
+                cluster.logIn(CLIENTS);
                 return cluster;
             });
             for (PairedLoad load : loads) {
@@ -172,7 +174,9 @@ public final class PairedBench {
     private void measure(int round, PairedLoad load, List<Build> order, List<PairedCluster> clusters)
             throws IOException {
         List<TrafficDriver> drivers = warmUp(load, clusters);
-        List<CpuMeter> meters = clusters.stream().map(PairedCluster::newMeter).toList();
+        List<CpuMeter> meters = clusters.stream()
+                .map(cluster -> CpuMeter.withoutCompilers(cluster.processes()))
+                .toList();
         int baseline = order.indexOf(builds.get(BASELINE));
         int control = order.indexOf(builds.get(CONTROL));
         runSlice(load, drivers, meters);

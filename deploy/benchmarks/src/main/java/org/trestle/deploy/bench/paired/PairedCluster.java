@@ -32,7 +32,6 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 /** The three nodes of one build in a comparison, with their own load generator, clients and bridges. */
 final class PairedCluster implements Closeable {
     private static final int NODES = 3;
-    private static final int CLIENTS = 60;
     private static final int CHAT_PARTNERS = 9;
 
     /** The clients share a few accounts, because deriving keys is slow without the optimizing compiler. */
@@ -46,21 +45,40 @@ final class PairedCluster implements Closeable {
     private final TrestleXmppServer server;
     private final Path slowdownSwitch;
     private final Map<Boolean, FocusComponent> bridges = new HashMap<>();
-    private final List<ResumableClient> clients = new ArrayList<>();
+    private List<ResumableClient> clients = List.of();
     private ServerProcess connector = new ServerProcess();
 
-    /** @param position distinguishes the clusters that run together */
-    PairedCluster(Path distribution, Path scratch, int position) throws IOException {
-        Path directory = ServerProcess.recreateDirectory(scratch.resolve("paired" + position));
+    private PairedCluster(Path home, Path directory, int position) throws IOException {
         server = new TrestleXmppServer(
-                withoutRuntime(distribution, directory),
+                home,
                 directory.resolve("nodes"),
                 NODES,
                 new ServerSettings(false, ServerSettings.Archives.DEFAULT_STORE, position + 1, ACCOUNTS));
         slowdownSwitch = directory.resolve("slow");
+    }
+
+    /**
+     * Returns a cluster that runs with its distribution's own Java, cache and options.
+     *
+     * @param position distinguishes the clusters that run together
+     */
+    static PairedCluster asShipped(Path distribution, Path scratch, int position) throws IOException {
+        return new PairedCluster(distribution.toAbsolutePath(), directoryOf(scratch, position), position);
+    }
+
+    /** Returns a cluster that runs on this Java with {@link #JAVA_OPTIONS}, and can be {@linkplain #setSlowdown slowed down}. */
+    static PairedCluster withoutOptimizer(Path distribution, Path scratch, int position) throws IOException {
+        Path directory = directoryOf(scratch, position);
+        PairedCluster cluster = new PairedCluster(withoutRuntime(distribution, directory), directory, position);
         // Every node has the agent, because it costs a little even while it is off.
-        String agent = " -javaagent:" + PlantedSlowdown.writeJar(directory.resolve("agent.jar")) + "=" + slowdownSwitch;
-        server.addEnvironment(node -> Map.of("TRESTLE_JAVA_OPTS", JAVA_OPTIONS + agent));
+        String agent = " -javaagent:" + PlantedSlowdown.writeJar(directory.resolve("agent.jar")) + "="
+                + cluster.slowdownSwitch;
+        cluster.server.addEnvironment(node -> Map.of("TRESTLE_JAVA_OPTS", JAVA_OPTIONS + agent));
+        return cluster;
+    }
+
+    private static Path directoryOf(Path scratch, int position) throws IOException {
+        return ServerProcess.recreateDirectory(scratch.resolve("paired" + position));
     }
 
     /** Hides a distribution's own Java, so that all builds run on the same one. The launcher would follow a link to itself. */
@@ -78,7 +96,16 @@ final class PairedCluster implements Closeable {
 
     void start() throws IOException {
         server.start();
-        clients.addAll(generator.login(ClientEndpoint.tcp(server), CLIENTS));
+    }
+
+    /** Logs in the clients of the loads that are opened next. The earlier clients keep their conversations. */
+    void logIn(int count) throws IOException {
+        clients = generator.login(ClientEndpoint.tcp(server), count);
+    }
+
+    /** Puts all clients into one room. */
+    List<ClosedLoopTrafficSource> openLargeRoom() throws IOException {
+        return ChatRoom.interleave(ChatRoom.open(generator, "large", clients, clients.size()));
     }
 
     /** Prepares the conversations of a load, which replace those of the previous one. */
@@ -105,7 +132,7 @@ final class PairedCluster implements Closeable {
     private List<LongConsumer> chatsTo(ResumableClient recipient) {
         int position = clients.indexOf(recipient);
         return IntStream.rangeClosed(1, CHAT_PARTNERS)
-                .mapToObj(distance -> clients.get((position + distance) % CLIENTS))
+                .mapToObj(distance -> clients.get((position + distance) % clients.size()))
                 .<LongConsumer>map(
                         sender -> number -> sender.send(OneToOneChatTraffic.message(recipient.jid(), "chat", number)))
                 .toList();
@@ -138,9 +165,10 @@ final class PairedCluster implements Closeable {
         return bridge;
     }
 
-    CpuMeter newMeter() {
-        return new CpuMeter(Stream.concat(server.processes().stream(), connector.ids().stream())
-                .toList());
+    /** Returns the processes of the nodes and the connector. */
+    List<Long> processes() {
+        return Stream.concat(server.processes().stream(), connector.ids().stream())
+                .toList();
     }
 
     TrafficDriver newDriver(List<ClosedLoopTrafficSource> conversations) throws IOException {

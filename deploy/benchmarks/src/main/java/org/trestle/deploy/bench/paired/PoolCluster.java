@@ -117,11 +117,11 @@ final class PoolCluster implements Closeable {
     }
 
     CpuMeter newMeterOfNodes() {
-        return new CpuMeter(server.processes());
+        return CpuMeter.withoutCompilers(server.processes());
     }
 
     CpuMeter newMeter() {
-        return new CpuMeter(processes());
+        return CpuMeter.withoutCompilers(processes());
     }
 
     TrafficDriver newDriver() throws IOException {

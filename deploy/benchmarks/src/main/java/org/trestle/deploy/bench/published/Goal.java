@@ -1,75 +1,74 @@
 package org.trestle.deploy.bench.published;
 
 import static org.trestle.deploy.bench.published.PublishedWorkload.CHAT;
-import static org.trestle.deploy.bench.published.PublishedWorkload.FAILOVER;
 import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
+import static org.trestle.deploy.bench.published.PublishedWorkload.SHIPPED;
 import static org.trestle.deploy.bench.published.PublishedWorkload.STRESS;
 
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
-import org.trestle.deploy.bench.Workload;
-import org.trestle.deploy.bench.server.EjabberdCluster;
+import org.trestle.deploy.bench.paired.ShippedBench;
 
-/** The figures that Trestle aims at. Unlike an exceeded {@link ReleaseLimit}, a missed goal does not hold back a release. */
-enum Goal {
-    WARM_STORM("Storm on warm nodes", FAILOVER, ResultUnits.WARM_STORM, 0.9, "reconnect-storms"),
-    YOUNG_STORM("Storm on nodes that have just started", FAILOVER, ResultUnits.STORM, 1.2, "reconnect-storms"),
-    CHAT_MEMORY("Resident memory in chat", CHAT, ResultUnits.MEMORY, 1.5, "memory"),
-    MEETING_MEMORY("Resident memory in meetings", MEETINGS, ResultUnits.MEMORY, 1.5, "memory"),
-    OVERLOAD("Throughput in the worst overload, % below the peak", STRESS, ResultUnits.THROUGHPUT_LOSS, 20, "overload");
+/** A figure that Trestle aims at. Unlike an exceeded {@link ReleaseLimit}, a missed goal does not hold back a release. */
+record Goal(
+        String label,
+        Function<Map<PublishedWorkload, Results>, Optional<Double>> figure,
+        double limit,
+        String profileSection) {
 
-    private final String label;
-    private final PublishedWorkload workload;
-    private final String unit;
-    private final double limit;
-    private final String profileSection;
-
-    Goal(String label, PublishedWorkload workload, String unit, double limit, String profileSection) {
-        this.label = label;
-        this.workload = workload;
-        this.unit = unit;
-        this.limit = limit;
-        this.profileSection = profileSection;
-    }
+    private static final List<Goal> ALL = List.of(
+            new Goal(
+                    "A bridge's message through a connector", ClusterRatio.CONNECTOR_MESSAGE::in, 0.15, "call-bridges"),
+            new Goal("A request through a connector", ClusterRatio.CONNECTOR_REQUEST::in, 0.35, "call-bridges"),
+            new Goal("Storm on warm nodes", ClusterRatio.WARM_STORM::in, 0.9, "reconnect-storms"),
+            new Goal("Resident memory in chat", ClusterRatio.CHAT_MEMORY::in, 2.35, "memory"),
+            new Goal("Resident memory in meetings", ClusterRatio.MEETING_MEMORY::in, 1.73, "memory"),
+            new Goal(
+                    "Steady cost of a large room, relative to the earlier release",
+                    median(SHIPPED, ShippedBench.LARGE_ROOM, ResultUnits.RELATIVE_CPU),
+                    0.95,
+                    "warm-up"),
+            new Goal("Cost of chat at ten times the size", median(CHAT, "", ResultUnits.GROWTH), 1.1, "growth"),
+            new Goal("Cost of meetings at ten times the size", median(MEETINGS, "", ResultUnits.GROWTH), 1.2, "growth"),
+            new Goal("Throughput in the worst overload, % below the peak", Goal::worstOverload, 20, "overload"));
 
     /** Returns the section of the result page that compares all goals with the results. */
     static String section(Map<PublishedWorkload, Results> all) {
-        StringBuilder text = new StringBuilder("""
+        return """
 
                 ## Goals
 
-                The storms and the memory are ratios of Trestle's median to that of the ejabberd cluster in the same run. Each verdict links to what limits the figure.
+                The figures of the connector, the storm and the memory are ratios of Trestle's median to that of the ejabberd cluster in the same run. Each verdict links to what limits the figure.
 
                 | Measurement | Result | Goal | |
                 |---|---:|---:|---|
-                """);
-        for (Goal goal : values()) {
-            text.append(goal.row(all.getOrDefault(goal.workload, new Results())));
-        }
-        return text.toString();
+                """ + ALL.stream().map(goal -> goal.row(all)).collect(Collectors.joining());
     }
 
-    private String row(Results results) {
-        Optional<Double> value = results.rows().stream()
-                .filter(row -> row.unit().equals(unit))
-                .findFirst()
-                .flatMap(row -> valueOf(row, PublishedPages.trestle(results)));
+    private String row(Map<PublishedWorkload, Results> all) {
+        Optional<Double> value = figure.apply(all);
         return "| " + label + " | " + value.map(Results::number).orElse("") + " | "
                 + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + " | ["
-                + value.map(figure -> figure <= limit ? "met" : "**missed**").orElse("not measured")
+                + value.map(result -> result <= limit ? "met" : "**missed**").orElse("not measured")
                 + "](../contributing/profile.md#" + profileSection + ") |\n";
     }
 
-    private Optional<Double> valueOf(Results.Row row, String own) {
-        Workload.Sample median = row.median(own);
-        if (median == null || row.failures().containsKey(own)) {
-            return Optional.empty();
-        }
-        return this == OVERLOAD
-                ? Optional.of(row.statistics(own).getMax())
-                : Optional.ofNullable(row.median(EjabberdCluster.NAME)).map(other -> median.value() / other.value());
+    private static Function<Map<PublishedWorkload, Results>, Optional<Double>> median(
+            PublishedWorkload workload, String title, String unit) {
+        return all -> Optional.ofNullable(all.get(workload))
+                .flatMap(results -> results.completeMedian(PublishedPages.trestle(results), title, unit));
+    }
+
+    private static Optional<Double> worstOverload(Map<PublishedWorkload, Results> all) {
+        Results results = all.getOrDefault(STRESS, new Results());
+        String own = PublishedPages.trestle(results);
+        return results.completeRow(own, "", ResultUnits.THROUGHPUT_LOSS)
+                .map(row -> row.statistics(own).getMax());
     }
 }

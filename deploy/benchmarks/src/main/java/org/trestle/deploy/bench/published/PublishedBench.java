@@ -16,6 +16,7 @@ import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.paired.PairedControls;
+import org.trestle.deploy.bench.paired.ShippedBench;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
@@ -35,8 +36,9 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
-              --only LIST        workloads, separated by commas: pauses, paired, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
-              --baseline DIR     the distribution of an earlier release, for paired, regressions and relay
+              --only LIST        workloads, separated by commas: pauses, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
+              --baseline DIR     the distribution of an earlier release, for paired, shipped, regressions and relay
+              --also DIR         a further release for shipped
               --baseline-name N  the heading of its column (default its version)
               --samples N        take this many samples instead of the published number; the pages state it
               --trial DIR        check the setup with tiny sizes, and write the pages to DIR instead of the checkout
@@ -59,6 +61,7 @@ public final class PublishedBench {
     private final List<String> only;
     private final String baseline;
     private final String baselineName;
+    private final List<String> also;
     private final String trial;
     private final boolean redraw;
     private final int samples;
@@ -76,6 +79,7 @@ public final class PublishedBench {
                 + arguments.text(
                         "--baseline-name",
                         BuildInfo.read(Path.of(baseline, "lib")).version());
+        also = arguments.texts("--also");
         samples = arguments.number("--samples", 0, 0);
         trial = arguments.text("--trial", "");
         redraw = arguments.flag("--redraw");
@@ -116,8 +120,8 @@ public final class PublishedBench {
         }
         boolean succeeded = true;
         for (PublishedWorkload workload : PublishedWorkload.values()) {
-            if (workload == PublishedWorkload.PAIRED && baseline.isEmpty() && only.contains(workload.id())) {
-                System.out.println("bench: paired is not measured, because it needs --baseline");
+            if (workload.needsBaseline() && baseline.isEmpty() && only.contains(workload.id())) {
+                System.out.println("bench: " + workload.id() + " is not measured, because it needs --baseline");
                 succeeded &= only.size() == PublishedWorkload.values().length;
             } else if (only.contains(workload.id())) {
                 succeeded &= publish(workload, commit, checkout);
@@ -174,6 +178,12 @@ public final class PublishedBench {
         if (workload == PublishedWorkload.PAIRED) {
             options.addAll(List.of("--baseline", baseline));
             return PairedBench.plan(distribution, scratch, new BenchmarkArguments(options))
+                    .run();
+        }
+        if (workload == PublishedWorkload.SHIPPED) {
+            options.addAll(List.of("--baseline", baseline));
+            also.forEach(release -> options.addAll(List.of("--also", release)));
+            return ShippedBench.plan(distribution, scratch, new BenchmarkArguments(options))
                     .run();
         }
         Map<String, Path> releases = baseline.isEmpty()

@@ -63,7 +63,10 @@ final class PublishedPages {
                 *JIT* is the part of the CPU time that Java's compilers still used. See the [method](../reference/benchmarks.md#method), and
                 [what limits the figures](../contributing/profile.md).
 
-                """).append(origins(all)).append(Goal.section(all));
+                """)
+                .append(origins(all))
+                .append(Goal.section(all))
+                .append(ReleaseLimit.section(all));
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
                 .append(results.fill(workload.conditions + " Samples per server: " + results.sampleCounts()
                         + ". Load average: {load}.\n\n"))
@@ -79,11 +82,7 @@ final class PublishedPages {
     }
 
     String profile() throws IOException {
-        StringBuilder table = new StringBuilder("| Measurement | At most | Version | Result |\n|---|---|---|---|\n");
-        for (ReleaseLimit limit : ReleaseLimit.values()) {
-            table.append(limit.row(all.getOrDefault(limit.workload, new Results())));
-        }
-        return withGeneratedText(PROFILE, table.toString());
+        return withGeneratedText(PROFILE, ReleaseLimit.table());
     }
 
     String sizing() throws IOException {

@@ -2,6 +2,7 @@ package org.trestle.deploy.bench.published;
 
 import java.util.Locale;
 import org.trestle.deploy.bench.paired.PairedBench;
+import org.trestle.deploy.bench.paired.ShippedBench;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.size.SizeBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
@@ -10,8 +11,8 @@ import org.trestle.deploy.bench.stress.StressBench;
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
     PAUSES("Pauses", "--samples 3", PauseBench.CONDITIONS),
-    /** This workload needs {@code --baseline}. */
     PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
+    SHIPPED("The shipped options", "--warm-up 60 --seconds 8 --samples 5", ShippedBench.CONDITIONS),
     FAILOVER(
             "Failover",
             "--only storm,warm-storm --servers trestle,ejabberd-cluster --storm-sessions 5000 --warm-up 40 --samples 5",
@@ -67,6 +68,10 @@ enum PublishedWorkload {
         this.title = title;
         this.options = options;
         this.conditions = conditions;
+    }
+
+    boolean needsBaseline() {
+        return this == PAIRED || this == SHIPPED;
     }
 
     /** Returns the name for {@code --only}, which is also the base name of the result file. */

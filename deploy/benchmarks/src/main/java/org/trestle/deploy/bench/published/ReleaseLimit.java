@@ -5,15 +5,20 @@ import static org.trestle.deploy.bench.published.PublishedWorkload.MEETINGS;
 import static org.trestle.deploy.bench.published.PublishedWorkload.NEIGHBOR;
 import static org.trestle.deploy.bench.published.PublishedWorkload.PAIRED;
 import static org.trestle.deploy.bench.published.PublishedWorkload.PAUSES;
+import static org.trestle.deploy.bench.published.PublishedWorkload.SHIPPED;
 import static org.trestle.deploy.bench.published.PublishedWorkload.STRESS;
 
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.paired.PairedControls;
+import org.trestle.deploy.bench.paired.ShippedBench;
 import org.trestle.deploy.bench.stress.NeighborWorkload;
 
 /** The limits that the published results of a release must keep. */
@@ -42,6 +47,13 @@ enum ReleaseLimit {
             ResultUnits.LOST,
             ResultUnits.REPEATED),
     REGRESSION("CPU time of each paired load", PAIRED, ".*", 1.05, " × the previous release", ResultUnits.RELATIVE_CPU),
+    STEADY_COST(
+            "CPU time of each load with the shipped options, after a minute",
+            SHIPPED,
+            "(?!" + ShippedBench.WARM_UP + ").*",
+            1.05,
+            " × the earlier release",
+            ResultUnits.RELATIVE_CPU),
     STORM(
             "A bridge's request during a storm on warm nodes, p99",
             FAILOVER,
@@ -74,7 +86,9 @@ enum ReleaseLimit {
     NEIGHBOR_DELAY(
             "A bridge's request beside busy neighbors, p99", NEIGHBOR, ".*", 250, " ms", ResultUnits.BRIDGE_PROBE);
 
-    final PublishedWorkload workload;
+    private static final String KEPT = "kept";
+
+    private final PublishedWorkload workload;
     private final String label;
     private final String titles;
     private final double limit;
@@ -94,14 +108,31 @@ enum ReleaseLimit {
         this.units = List.of(units);
     }
 
-    /** Returns this limit's row of the Markdown table. The figure itself is only on the result page. */
-    String row(Results results) {
-        String own = PublishedPages.trestle(results);
+    /** Returns the Markdown table of all limits. Each links to its figures on the result page. */
+    static String table() {
+        return "| Measurement | At most |\n|---|---|\n"
+                + Stream.of(values()).map(ReleaseLimit::row).collect(Collectors.joining());
+    }
+
+    /** Returns the section of the result page that names each limit that the results do not keep. */
+    static String section(Map<PublishedWorkload, Results> all) {
+        StringBuilder exceptions = new StringBuilder();
+        for (ReleaseLimit each : values()) {
+            Results results = all.getOrDefault(each.workload, new Results());
+            String verdict = each.verdict(results, PublishedPages.trestle(results));
+            if (!verdict.equals(KEPT)) {
+                exceptions.append("- " + each.label + ": " + verdict + "\n");
+            }
+        }
+        return "\n## Limits\n\nThe results keep the [limits for a release](../contributing/profile.md#limits-that-a-release-must-keep)"
+                + (exceptions.isEmpty() ? ".\n" : ", except for these:\n\n" + exceptions);
+    }
+
+    private String row() {
         String section =
                 workload.title.toLowerCase(Locale.ROOT).replace(",", "").replace(' ', '-');
-        return "| " + label + " | "
-                + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + symbol + " | " + results.version(own)
-                + " | [" + verdict(results, own) + "](../bench/results.md#" + section + ") |\n";
+        return "| [" + label + "](../bench/results.md#" + section + ") | "
+                + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + symbol + " |\n";
     }
 
     private String verdict(Results results, String own) {
@@ -118,7 +149,7 @@ enum ReleaseLimit {
             return "**exceeded**";
         }
         boolean hasFailed = rows.stream().anyMatch(row -> row.failures().containsKey(own));
-        return measured.isEmpty() || hasFailed ? "not measured" : "kept";
+        return measured.isEmpty() || hasFailed ? "not measured" : KEPT;
     }
 
     /** A median would hide an event that must never occur. */

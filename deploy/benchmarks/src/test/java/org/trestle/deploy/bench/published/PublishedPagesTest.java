@@ -72,12 +72,12 @@ final class PublishedPagesTest {
                 failed|Trestle|disconnected
                 workload|Power loss of the node and the active bridge|a bridge's pause in seconds
                 sample|Trestle|11
-                """).profile();
+                """).page();
+        assertFalse(page.contains("after its node has failed"), page);
         for (String row : List.of(
-                "after its node has failed | 8 s | 9.9.9 | [kept](../bench/results.md#pauses) |",
-                "in a drain of its node | 1 s | 9.9.9 | [not measured]",
-                "until its standby serves | 10 s | 9.9.9 | [**exceeded**]",
-                "loses or repeats | 0 | 9.9.9 | [**exceeded**]")) {
+                "in a drain of its node: not measured",
+                "until its standby serves: **exceeded**",
+                "loses or repeats: **exceeded**")) {
             assertTrue(page.contains(row), () -> row + " is not in\n" + page);
         }
     }
@@ -94,25 +94,27 @@ final class PublishedPagesTest {
                 sample|Control: 5 %% planted|%s
                 """.formatted(equal, planted));
 
-        String verdict = passes ? "[kept]" : "[**inconclusive**]";
-        assertTrue(pages.profile().contains("the previous release | 9.9.9 | " + verdict), pages.profile());
+        assertEquals(!passes, pages.page().contains("each paired load"), pages.page());
+        assertEquals(!passes, pages.page().contains("each paired load: **inconclusive**"), pages.page());
         assertEquals(!passes, pages.page().contains("This run is inconclusive"));
     }
 
     @Test
     void aGoalIsARatioOfMediansOrTheWorstOverload(@TempDir Path checkout) throws IOException {
-        String storms = pagesWith(checkout.resolve("storms"), PublishedWorkload.FAILOVER, """
-                workload|Young|seconds until all are back
+        String bridge = pagesWith(checkout.resolve("bridge"), PublishedWorkload.BRIDGE, """
+                workload|Call bridge|CPU µs/message to a client
+                sample|Trestle|1
+                sample|ejabberd, three nodes|100
+                workload|Call bridge|through a connector, CPU µs/message to a client
                 sample|Trestle|11
-                sample|Trestle|12
+                sample|Trestle|15
                 sample|Trestle|30
-                sample|ejabberd, three nodes|10
-                workload|Warm|seconds until those of one node are back
+                workload|Call bridge|through a connector, CPU µs/IQ round trip
                 sample|Trestle|1
                 """)
                 .page();
-        assertTrue(storms.contains("just started | 1.20 | 1.2 | [met]"), storms);
-        assertTrue(storms.contains("warm nodes |  | 0.9 | [not measured]"), storms);
+        assertTrue(bridge.contains("message through a connector | 0.15 | 0.15 | [met]"), bridge);
+        assertTrue(bridge.contains("request through a connector |  | 0.35 | [not measured]"), bridge);
         String overload = pagesWith(checkout.resolve("overload"), PublishedWorkload.STRESS, """
                 workload|Overload|throughput in % below the peak
                 sample|Trestle|5
@@ -140,7 +142,7 @@ final class PublishedPagesTest {
     }
 
     @Test
-    void theReadmeComparesWithThePeersButNotWithTheEarlierRelease(@TempDir Path checkout) throws IOException {
+    void theReadmeComparesWithTheClusterOfEjabberd(@TempDir Path checkout) throws IOException {
         PublishedPages pages = pagesWithOnly(checkout, """
                 fact|baseline|Trestle 0.3.0
                 server|Trestle 0.3.0
@@ -161,36 +163,42 @@ final class PublishedPagesTest {
                 sample|ejabberd, three nodes|400
                 """);
 
-        assertTrue(pages.readme().contains("""
-                **win** on CPU time at saturation (2.0–12× against ejabberd).
-                At worst, they **lose** on memory (3.0× against ejabberd, 15× against Prosody).
-                """), pages.readme());
+        String chat = "0.08× the CPU time at saturation, (not measured) at light load, and **1.5×** the memory.";
+        assertTrue(pages.readme().contains(chat), pages.readme());
         assertTrue(pages.page().contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), pages.page());
     }
 
     @Test
-    void oneWorseRowOrAFailedRunMakesASubjectALoss(@TempDir Path checkout) throws IOException {
+    void aFailedSampleLeavesItsWorkloadOutOfTheReadme(@TempDir Path checkout) throws IOException {
         String readme = pagesWithOnly(checkout, """
                 server|Trestle, three nodes
-                server|Prosody
-                server|ejabberd
                 workload|Chat|saturated, CPU µs/message
                 sample|Trestle, three nodes|100
-                sample|Prosody|900
-                sample|ejabberd|900
-                workload|Call bridge|CPU µs/IQ round trip
-                sample|Trestle, three nodes|120
-                sample|ejabberd|100
+                failed|Trestle, three nodes|a timeout
+                sample|ejabberd, three nodes|900
                 workload|Chat|resident memory in MiB
                 sample|Trestle, three nodes|1
-                failed|Trestle, three nodes|a timeout
-                sample|Prosody|40
+                sample|ejabberd, three nodes|40
                 """).readme();
 
-        assertTrue(readme.contains("""
-                **win** on no measured subject.
-                At worst, they **lose** on CPU time at saturation (1.2× against ejabberd), and memory (a run failed).
-                """), readme);
+        assertFalse(readme.contains("×"), readme);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1.05, false", "1.06, true"})
+    void theShippedOptionsMayCostMoreOnlyDuringTheWarmUp(String steady, boolean exceeds, @TempDir Path checkout)
+            throws IOException {
+        String page = pagesWith(checkout, PublishedWorkload.SHIPPED, """
+                server|Trestle|9.9.9
+                workload|The warm-up|relative CPU time
+                sample|Trestle|1.5
+                workload|A room of 200 at 100/s|relative CPU time
+                sample|Trestle|%s
+                """.formatted(steady))
+                .page();
+
+        assertEquals(exceeds, page.contains("after a minute"), page);
+        assertEquals(exceeds, page.contains("after a minute: **exceeded**"), page);
     }
 
     @Test
