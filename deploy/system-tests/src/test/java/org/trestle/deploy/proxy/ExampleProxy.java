@@ -84,7 +84,6 @@ final class ExampleProxy implements AutoCloseable {
                             .replaceAll(nodes + "8443", node.address() + ":" + nodeWebPort)
                             .replaceAll(nodes + "5222", node.address() + ":" + node.clientPort())
                             .replaceAll(nodes + "5223", node.address() + ":" + node.componentPort())
-                            .replace("check port 8443", "check port " + nodeWebPort)
                             .replace("0.0.0.0:443", "127.0.0.1:" + webPort)
                             .replace("0.0.0.0:5222", "127.0.0.1:" + clientPort())
                             .replace("0.0.0.0:5223", "127.0.0.1:" + componentPort())

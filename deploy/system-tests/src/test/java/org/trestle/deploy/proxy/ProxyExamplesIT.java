@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,8 +41,6 @@ final class ProxyExamplesIT {
     private static final String DOMAIN = "example.com";
     private static final String PASSWORD = "green tea 42";
     private static final String AUTH = RawClient.plainAuth("ann", PASSWORD);
-    private static final String BIND =
-            "<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
     private static final String FORGED_HEADERS = "X-Forwarded-For: 127.0.0.1\r\nForwarded: for=127.0.0.1\r\n"
             + "X-Real-IP: 127.0.0.1\r\nX-Forwarded-Host: forged.example\r\nX-Forwarded-Port: 1\r\n";
 
@@ -151,30 +147,11 @@ final class ProxyExamplesIT {
     }
 
     private void checkWebSocket(ExampleProxy proxy, String source) throws IOException {
-        String open = "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' version='1.0' to='" + DOMAIN + "'/>";
-        String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
-                + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: xmpp\r\n";
         try (RawClient client = https(proxy, source)) {
-            assertEquals("101", request(proxy, client, "GET /xmpp-websocket", upgrade, ""));
-            exchangeFrame(client, open, "</stream:features>");
-            exchangeFrame(client, AUTH, "<success");
-            exchangeFrame(client, open, "</stream:features>");
-            exchangeFrame(client, BIND, "</jid>");
+            assertEquals("101", request(proxy, client, "GET /xmpp-websocket", RawWebSocket.UPGRADE, ""));
+            RawWebSocket.login(client, DOMAIN, "ann", PASSWORD);
             assertSessionFrom(source);
         }
-    }
-
-    /** Sends a text frame whose mask is zero (RFC 6455 5.2). */
-    private static void exchangeFrame(RawClient client, String xml, String expected) throws IOException {
-        byte[] payload = xml.getBytes(StandardCharsets.UTF_8);
-        assertTrue(payload.length < 126, "the frame needs an extended length");
-        client.write(ByteBuffer.allocate(6 + payload.length)
-                .put((byte) 0x81)
-                .put((byte) (0x80 | payload.length))
-                .putInt(0)
-                .put(payload)
-                .array());
-        client.await(expected);
     }
 
     private void checkBosh(ExampleProxy proxy, String source) throws IOException {
@@ -182,7 +159,7 @@ final class ProxyExamplesIT {
         String sid = bosh(proxy, source, "rid='1' wait='50' hold='1' ver='1.6' " + to, "", " sid='[^']+'");
         bosh(proxy, source, "rid='2'" + sid, AUTH, "<success");
         bosh(proxy, source, "rid='3' xmpp:restart='true' " + to + sid, "", "</stream:features>");
-        bosh(proxy, source, "rid='4'" + sid, BIND, "</jid>");
+        bosh(proxy, source, "rid='4'" + sid, RawWebSocket.BIND, "</jid>");
         assertSessionFrom(source);
     }
 
