@@ -62,6 +62,7 @@ import org.trestle.operations.diagnostics.monitoring.MonitoringCapability;
 import org.trestle.operations.diagnostics.probe.ProbeCapability;
 import org.trestle.operations.dns.DnsCapability;
 import org.trestle.operations.drain.DrainCapability;
+import org.trestle.operations.floating.FloatingAddressCapability;
 import org.trestle.operations.settings.SettingsCapability;
 import org.trestle.operations.sites.SiteCapability;
 import org.trestle.operations.status.StatusCapability;
@@ -190,6 +191,7 @@ public final class Capabilities {
                             core.store, new PostgresAdministration(core.runtime.store, node.cluster()))),
             capability(MigrationCapability.DECLARATION),
             capability(DrainCapability.DECLARATION, (node, core) -> core.forDrains()),
+            capability(FloatingAddressCapability.DECLARATION),
             capability(SiteCapability.DECLARATION, (node, core) -> core.forSites()),
             capability(
                     EdgeCapability.DECLARATION,

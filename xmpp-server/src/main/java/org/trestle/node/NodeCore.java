@@ -242,6 +242,7 @@ final class NodeCore {
                 config.node().componentPort(),
                 config.node().sharedPort(),
                 config.listen().shared(),
+                runtime.floatingAddresses::query,
                 timers));
         return new DrainCapability.Parts(
                 drain,

@@ -59,7 +59,8 @@ final class NodeDiagnostics implements AutoCloseable {
                 settings,
                 config.advertised(),
                 services.relays::all,
-                () -> hasProxies || services.edges.origin() != null);
+                () -> hasProxies || services.edges.origin() != null,
+ runtime.floatingAddresses::query);
         GuestPolicyStore guests = new GuestPolicyStore(cluster.tables());
         this.links = new LinkHostResolver(
                 new HttpsOrigin(

@@ -32,6 +32,8 @@ import org.trestle.net.PlacingLoopGroup;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.operations.floating.FloatingAddressQuery;
+import org.trestle.operations.floating.HalfOpenConnections;
 import org.trestle.operations.sharedport.SharedPortSubsystem;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.NodeConfig;
@@ -75,6 +77,7 @@ final class NodeRuntime {
     final PageFiles pages;
     final HostNetworkMonitor network;
     final ClusterNode cluster;
+    final FloatingAddressQuery floatingAddresses;
     final ClusterWideSettingsStore settings;
     final ReplicatedStore store;
     final PostgresArchiveStorage database;
@@ -131,6 +134,10 @@ final class NodeRuntime {
         timers = cluster.timers();
         started.add("cluster", () -> await(cluster.close()));
         NodeAddressUpdater.follow(config.node(), network, cluster);
+        floatingAddresses = new FloatingAddressQuery(cluster, network::current);
+        started.add(
+                "half-open connections",
+                new HalfOpenConnections(cluster, ((PlacingLoopGroup) loops).serverSockets(), network, metrics));
         started.add("disk stall detection", watchDisks(options, cluster, records));
         settings = new ClusterWideSettingsStore(
                 cluster.tables(), tables -> Capability.reservedDomains(Capabilities.declarations(), tables));

@@ -137,6 +137,7 @@ import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
+import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.FakeNodeRpc;
@@ -631,8 +632,15 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     }
 
     private void addDrainCommands(Fakes fakes, RestartMonitor restarts) {
-        NodeDrain drain =
-                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, 0, new FrozenTimers()));
+        NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
+                cluster(),
+                this,
+                turn,
+                5223,
+                0,
+                0,
+                () -> CompletableFuture.completedFuture(FloatingAddresses.NONE),
+                new FrozenTimers()));
         SiteDrain siteDrain = new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,

@@ -59,6 +59,9 @@ public interface Cluster {
     /** Every member answers whether it has a scheduled backup. */
     int LEVEL_BACKUP_LOOKUP = LEVEL_CONFIRMED_RECORDS;
 
+    /** Every member keeps the endpoints of the others' connections, and answers which floating addresses it has. */
+    int LEVEL_FLOATING_ADDRESSES = LEVEL_CONFIRMED_RECORDS;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_CONFIRMED_RECORDS;
 

@@ -41,6 +41,8 @@ final class OutboundGateRule {
             "(edge|bridge|runtime.shell)\\..*|feature.reachability.probe.OutsideProbe",
             // The relay serves the clients that come to it, and its probe first needs a ProbeConnection.
             "turn.(net|relay)\\..*|turn.probe.RelayReachabilityProbe",
+            // It only resets connections that clients have opened to a member of this cluster.
+            "operations.floating.SocketProber",
             // A query changes nothing, and the members may have host names.
             "admin.dns.DnsResolver",
             // A backup has no address of a database, and large archives can be restored only into one.

@@ -1,6 +1,7 @@
 package org.trestle.net;
 
-import io.netty.channel.IoEventLoopGroup;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.SingleThreadIoEventLoop;
@@ -20,6 +21,7 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop
     private static final long WORKING = Long.MIN_VALUE;
     private static final long NO_TIMER = -1;
 
+    private final PlacingLoopGroup group;
     private final IoHandlerContext context = new WaitObserver();
     private final FairScheduler scheduler = new FairScheduler(this, System::nanoTime);
 
@@ -32,8 +34,16 @@ final class MonitoredIoLoop extends SingleThreadIoEventLoop
     /** Counts the polls for input and for tasks. Only the loop writes it, so it needs no atomic update and no fence. */
     private final AtomicLong steps = new AtomicLong();
 
-    MonitoredIoLoop(IoEventLoopGroup parent, Executor executor, IoHandlerFactory handlers) {
+    MonitoredIoLoop(PlacingLoopGroup parent, Executor executor, IoHandlerFactory handlers) {
         super(parent, executor, handlers);
+        group = parent;
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Netty's bootstraps register their channels through this method.
+    public ChannelFuture register(Channel channel) {
+        group.serverSockets().registering(channel);
+        return super.register(channel);
     }
 
     @Override

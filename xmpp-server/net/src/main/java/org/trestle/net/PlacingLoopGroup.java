@@ -22,6 +22,7 @@ public final class PlacingLoopGroup extends MultiThreadIoEventLoopGroup {
     public static final AttributeKey<Integer> WEIGHT = AttributeKey.valueOf(PlacingLoopGroup.class, "weight");
 
     private final ConnectionPlacement placement;
+    private final ServerSockets serverSockets = new ServerSockets();
 
     PlacingLoopGroup(int threads, String name, IoHandlerFactory handlers) {
         super(threads, new DefaultThreadFactory(name), handlers);
@@ -33,6 +34,10 @@ public final class PlacingLoopGroup extends MultiThreadIoEventLoopGroup {
     /** Returns the placement, for streams that have no channel of their own. */
     public ConnectionPlacement placement() {
         return placement;
+    }
+
+    public ServerSockets serverSockets() {
+        return serverSockets;
     }
 
     /** Publishes the number of turns that the loops' schedulers have given. */

@@ -52,6 +52,12 @@ public final class Namespaces implements AutoCloseable {
         Shell.run("ip", "link", "set", tag + "v" + node, plugged ? "up" : "down");
     }
 
+    /** Cuts a node off behind its switch, or connects it again. Unlike with {@link #setLinkUp}, its interface keeps its carrier. */
+    public void setForwarding(int node, boolean forwards) throws IOException, InterruptedException {
+        List<String> master = forwards ? List.of("master", tag + "br") : List.of("nomaster");
+        Shell.run(with(master, "ip", "link", "set", tag + "v" + node));
+    }
+
     /** Makes the node's firewall reset all incoming TCP traffic to or from this port, as if nothing were listening. */
     public void reject(int node, int port) throws IOException, InterruptedException {
         Programs.need("nft");

@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,11 +18,13 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.operations.dns.ExpectedRecords.Relay;
+import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
@@ -34,6 +37,7 @@ public final class ClusterDnsTopologyProvider {
     private final NodeConfig.Listen listen;
     private final Supplier<List<KnownRelay>> relays;
     private final BooleanSupplier isProxied;
+    private final Supplier<CompletionStage<FloatingAddresses>> floatingAddresses;
 
     /**
      * @param listen this node's ports; other nodes are assumed to use the same ones unless they announce theirs
@@ -44,15 +48,17 @@ public final class ClusterDnsTopologyProvider {
             ClusterWideSettingsStore settings,
             NodeConfig.Listen listen,
             Supplier<List<KnownRelay>> relays,
-            BooleanSupplier isProxied) {
+            BooleanSupplier isProxied,
+            Supplier<CompletionStage<FloatingAddresses>> floatingAddresses) {
         this.cluster = cluster;
         this.settings = settings;
         this.listen = listen;
         this.relays = relays;
         this.isProxied = isProxied;
+        this.floatingAddresses = floatingAddresses;
     }
 
-    /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
+    /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. Blocks while it asks the nodes. */
     @Nullable
     ClusterTopology now() {
         return seenFrom("");
@@ -72,6 +78,9 @@ public final class ClusterDnsTopologyProvider {
         List<Peer> servers = cluster.status().servers();
         // A single node shares its name with no other node, even if that name is its proxy's.
         boolean isNamedAfterProxy = servers.size() == 1 && isProxied.getAsBoolean();
+        FloatingAddresses floating = floatingAddresses.get().toCompletableFuture().join();
+        Map<NodeId, String> assigned = floating.oneForEach(servers.stream().map(Peer::id).toList());
+        List<String> shared = floating.except(assigned.values());
         for (Peer peer : servers) {
             nodes.add(new Node(
                     peer.name(),
@@ -79,7 +88,7 @@ public final class ClusterDnsTopologyProvider {
                     peer.client().port(),
                     relay(peer),
                     !site.isEmpty() && !site.equals(peer.placement().site()),
-                    isNamedAfterProxy ? null : publicNames.unshared(peer.id())));
+                    isNamedAfterProxy ? null : publicNames.unshared(peer.id())).withFloating(assigned.get(peer.id()), shared));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()
@@ -121,6 +130,7 @@ public final class ClusterDnsTopologyProvider {
                     relay == null ? Set.of(node.host()) : new HashSet<>(List.of(node.host(), relay.host()))) {
                 own.addAll(known(resolver, host));
             }
+            node.otherAddresses().forEach(host -> own.addAll(known(resolver, host)));
         }
         return addresses;
     }

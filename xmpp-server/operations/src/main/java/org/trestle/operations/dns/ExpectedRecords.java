@@ -61,6 +61,7 @@ final class ExpectedRecords {
      * @param relay the node's TURN relay, or null while it runs none
      * @param isRemote whether it is outside the site whose clients read the records
      * @param publicName the node's public name, or null if it has none or the name is a load balancer's
+     * @param otherAddresses further addresses at which records may lead to the node, if the cluster has floating addresses
      */
     record Node(
             String name,
@@ -68,9 +69,32 @@ final class ExpectedRecords {
             int clientPort,
             @Nullable Relay relay,
             boolean isRemote,
-            @Nullable String publicName) {
+            @Nullable String publicName,
+            List<String> otherAddresses) {
+        Node(String name, String host, int clientPort, @Nullable Relay relay, boolean isRemote, @Nullable String publicName) {
+            this(name, host, clientPort, relay, isRemote, publicName, List.of());
+        }
+
         Node(String name, String host, int clientPort, @Nullable Relay relay) {
             this(name, host, clientPort, relay, false, null);
+        }
+
+        /**
+         * Returns the node as clients should see it in a cluster with floating addresses. A host name that is also the node's cluster
+         * address must not move, so it stays unless the node has another public name.
+         *
+         * @param own the floating address for this node's record, or null if there is not one for each node
+         * @param shared the floating addresses that are assigned to no node
+         */
+        Node withFloating(@Nullable String own, List<String> shared) {
+            List<String> others = new ArrayList<>(shared);
+            boolean hasOwnRecord = HostName.isAddress(host) || (publicName != null && !publicName.equalsIgnoreCase(host));
+            String published = host;
+            if (own != null) {
+                published = hasOwnRecord ? own : host;
+                others.add(hasOwnRecord ? host : own);
+            }
+            return new Node(name, published, clientPort, relay, isRemote, publicName, List.copyOf(others));
         }
 
         /** Returns the SRV priority of the node's main ports. Clients try lower values first. */

@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.Placement;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.ClusterQuery.Replies;
@@ -26,9 +28,10 @@ final class DrainTargets implements RedirectTargets {
     private final DrainingNodes draining;
     private final int componentPort;
     private final int sharedPort;
+    private final Supplier<CompletionStage<FloatingAddresses>> floatingAddresses;
     private final ClusterQuery clusterQuery;
     private final NodePublicHostnameStore publicNames;
-    private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0);
+    private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0, List.of());
 
     /**
      * Creates the tracker, and registers the RPC handler through which other nodes ask for this node's ports.
@@ -43,12 +46,14 @@ final class DrainTargets implements RedirectTargets {
             int componentPort,
             int advertisedSharedPort,
             int sharedPort,
+            Supplier<CompletionStage<FloatingAddresses>> floatingAddresses,
             BooleanSupplier acceptsClients) {
         this.cluster = cluster;
         this.draining = draining;
         this.publicNames = new NodePublicHostnameStore(cluster);
         this.componentPort = componentPort;
         this.sharedPort = sharedPort;
+        this.floatingAddresses = floatingAddresses;
         this.clusterQuery = new ClusterQuery(cluster);
         clusterQuery.register(
                 RPC_SUBJECT,
@@ -59,10 +64,10 @@ final class DrainTargets implements RedirectTargets {
 
     /** Asks the other nodes whether they accept clients and on which ports, and updates the redirect targets. */
     CompletionStage<Void> refresh() {
-        return clusterQuery.query(RPC_SUBJECT).thenAccept(this::update);
+        return clusterQuery.query(RPC_SUBJECT).thenAcceptBoth(floatingAddresses.get(), this::update);
     }
 
-    private void update(Replies answers) {
+    private void update(Replies answers, FloatingAddresses floating) {
         List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
         List<Peer> peers = cluster.status().peers();
         List<RedirectTargetSelector.Target> nearby = new ArrayList<>();
@@ -73,10 +78,12 @@ final class DrainTargets implements RedirectTargets {
             if (port != null) {
                 int open = update == null ? 0 : Integer.parseInt(update.get(0).get(1));
                 (Placement.isSameSite(site, peer.placement().site()) ? nearby : accepting)
-                        .add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
+                        .add(new RedirectTargetSelector.Target(
+                                peer.client(), publicNames.of(peer.id()), port, open, floating.of(peer.id())));
             }
         }
-        nodes = new RedirectTargetSelector(List.copyOf(nearby.isEmpty() ? accepting : nearby), sharedPort);
+        nodes = new RedirectTargetSelector(
+                List.copyOf(nearby.isEmpty() ? accepting : nearby), sharedPort, floating.of(cluster.self()));
     }
 
     private boolean isEligible(Peer peer) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +22,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.turn.TurnAdminOperations;
+import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ConsoleTransaction;
@@ -69,6 +71,7 @@ public final class NodeDrain {
             int componentPort,
             int advertisedSharedPort,
             int sharedPort,
+            Supplier<CompletionStage<FloatingAddresses>> floatingAddresses,
             Timers timers) {}
 
     public NodeDrain(Dependencies dependencies) {
@@ -81,6 +84,7 @@ public final class NodeDrain {
                 dependencies.componentPort(),
                 dependencies.advertisedSharedPort(),
                 dependencies.sharedPort(),
+                dependencies.floatingAddresses(),
                 () -> !on
                         && dependencies.cluster().serving()
                         && dependencies.xmpp().status().running());

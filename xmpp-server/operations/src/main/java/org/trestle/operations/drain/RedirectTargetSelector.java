@@ -1,6 +1,10 @@
 package org.trestle.operations.drain;
 
+import io.netty.util.NetUtil;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
@@ -16,16 +20,23 @@ import org.trestle.server.RedirectTargets;
  *
  * @param nodes the other nodes that accept connections
  * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
+ * @param floating the floating addresses that this node's host has now
  */
-record RedirectTargetSelector(List<Target> nodes, int sharedPort) implements RedirectTargets {
+record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> floating) implements RedirectTargets {
 
     /**
      * The addresses of a node that accepts connections.
      *
      * @param client the node's own address, with its advertised client port
      * @param sharedPort 0 if the node has none
+     * @param floating the floating addresses that its host has now
      */
-    record Target(NodeAddress client, @Nullable String publicName, int componentPort, int sharedPort) {}
+    record Target(
+            NodeAddress client,
+            @Nullable String publicName,
+            int componentPort,
+            int sharedPort,
+            List<String> floating) {}
 
     @Override
     public boolean hasNodes() {
@@ -47,17 +58,40 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort) implements Red
 
     /**
      * Returns the redirect addresses for a component. A component that has connected directly from an internal network
-     * is sent to the nodes' own addresses.
+     * is sent to the nodes' own addresses, or to floating ones if it has used one, so that a power loss still resets its connection.
      */
     @Override
     public List<String> forComponent(ConnectionPeer component) {
         boolean inside = component.path() == ConnectionPeer.Path.DIRECT && AddressScope.isInside(component);
-        List<String> own = nodes.stream()
+        List<String> own = targetsFor(component).stream()
                 .filter(node -> inside
                         && !AddressScope.isKubernetesService(node.client().host()))
-                .map(node -> new NodeAddress(node.client().host(), node.componentPort()).toString())
+                .map(node -> new NodeAddress(
+                                floatingAddressFor(component, node)
+                                        .orElse(node.client().host()),
+                                node.componentPort())
+                        .toString())
                 .toList();
         return own.isEmpty() ? publicAddresses(component, Target::componentPort) : own;
+    }
+
+    /** Omits a node that has lost its floating address, because its public name may lead back to this node. */
+    private List<Target> targetsFor(ConnectionPeer peer) {
+        List<Target> holders = nodes.stream()
+                .filter(node -> floatingAddressFor(peer, node).isPresent())
+                .toList();
+        return holders.isEmpty() ? nodes : holders;
+    }
+
+    /** If the peer has connected to a floating address, returns one of the node that has the same IP version. */
+    private Optional<String> floatingAddressFor(ConnectionPeer peer, Target node) {
+        InetAddress used = peer.server().getAddress();
+        if (used == null || !floating.contains(NetUtil.toAddressString(used))) {
+            return Optional.empty();
+        }
+        return node.floating().stream()
+                .filter(address -> NetUtil.isValidIpV4Address(address) == (used instanceof Inet4Address))
+                .findFirst();
     }
 
     /**
@@ -67,7 +101,7 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort) implements Red
     private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port) {
         boolean balanced =
                 peer.path() != ConnectionPeer.Path.DIRECT && peer.server().getPort() != 0;
-        return nodes.stream()
+        return targetsFor(peer).stream()
                 .<String>mapMulti((node, addresses) -> {
                     String name = node.publicName();
                     int target = balanced ? peer.server().getPort() : port.applyAsInt(node);

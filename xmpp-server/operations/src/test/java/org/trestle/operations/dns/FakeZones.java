@@ -17,6 +17,7 @@ import org.trestle.admin.dns.ZoneRecordFormat;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.query.ClusterQuery;
@@ -116,7 +117,7 @@ public final class FakeZones {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
         ClusterDnsTopologyProvider sites =
-                new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false);
+                new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false, () -> CompletableFuture.completedFuture(FloatingAddresses.NONE));
         AdvertisedAddress address = AdvertisedAddress.configured("10.61.7.1", "trestle.node.address");
         LinkHostResolver links = new LinkHostResolver(
                 new HttpsOrigin(

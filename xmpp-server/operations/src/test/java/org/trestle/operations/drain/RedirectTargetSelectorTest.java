@@ -25,7 +25,10 @@ final class RedirectTargetSelectorTest {
 
     private static RedirectTargetSelector nodes(String address, @Nullable String publicName) {
         return new RedirectTargetSelector(
-                List.of(new RedirectTargetSelector.Target(new NodeAddress(address, 5222), publicName, 5223, 443)), 443);
+                List.of(new RedirectTargetSelector.Target(
+                        new NodeAddress(address, 5222), publicName, 5223, 443, List.of())),
+                443,
+                List.of());
     }
 
     @Test
@@ -53,6 +56,21 @@ final class RedirectTargetSelectorTest {
         assertEquals(List.of("b.example:5223"), nodes("10.0.0.2", "b.example").forComponent(OUTSIDE));
         assertEquals(List.of(), nodes("10.0.0.2", null).forComponent(peer("10.0.0.77", 5223, Path.BALANCER)));
         assertEquals(List.of(), nodes("trestle-1.trestle.default.svc", null).forComponent(INSIDE));
+    }
+
+    @Test
+    void aPeerOfAFloatingAddressIsSentToANodeThatHasOne() {
+        List<RedirectTargetSelector.Target> others = List.of(
+                new RedirectTargetSelector.Target(new NodeAddress("10.0.0.2", 5222), "b.example", 5223, 443, List.of()),
+                new RedirectTargetSelector.Target(
+                        new NodeAddress("10.0.0.3", 5222), "c.example", 5223, 443, List.of("fd00::13", "10.0.0.13")));
+        RedirectTargetSelector floating = new RedirectTargetSelector(others, 443, List.of("10.0.0.1", "10.0.0.12"));
+        assertEquals(List.of("10.0.0.13:5223"), floating.forComponent(INSIDE));
+        assertEquals(List.of("c.example:5222"), floating.forClient(OUTSIDE));
+
+        RedirectTargetSelector fixed = new RedirectTargetSelector(others, 443, List.of("10.0.0.11"));
+        assertEquals(List.of("10.0.0.2:5223", "10.0.0.3:5223"), fixed.forComponent(INSIDE));
+        assertEquals(List.of("b.example:5222", "c.example:5222"), fixed.forClient(OUTSIDE));
     }
 
     @Test

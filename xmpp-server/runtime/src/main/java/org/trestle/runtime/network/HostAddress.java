@@ -32,6 +32,14 @@ public record HostAddress(InetAddress address, int prefixLength, Link link, Stri
         return address instanceof Inet4Address;
     }
 
+    /**
+     * Returns whether the address is marked as one that moves between hosts. An IPv4 address has a label such as {@code eth0:vip}. IPv6
+     * has no labels, but keepalived adds an address with the prefix length 128 as deprecated.
+     */
+    public boolean isFloating() {
+        return isIpv4() ? label.endsWith(":vip") : prefixLength == 128 && state == State.DEPRECATED;
+    }
+
     public boolean isBindable() {
         return state != State.TENTATIVE;
     }

@@ -40,6 +40,7 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
         UPLINK("its interface has the default route", "another default route is preferred"),
         LOCAL_NETWORK("no network interface has a default route", "no default route"),
         TUNNEL("the host has only VPN or tunnel interfaces", "a VPN or tunnel"),
+        FLOATING("", "a floating address"),
         GUESTS("", "a network of containers or virtual machines"),
         NO_CARRIER("", "the interface is down or has no carrier"),
         TENTATIVE("", "tentative, so it cannot be bound"),
@@ -59,7 +60,14 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
         routes = List.copyOf(routes);
     }
 
-    /** Returns the addresses at which other hosts may reach this one, the best first. */
+    /** Returns whether other hosts may reach this one at the address now, which may also be a floating one. */
+    public boolean isReachableAt(InetAddress address) {
+        return find(address)
+                .filter(each -> kind(each).compareTo(Kind.FLOATING) <= 0)
+                .isPresent();
+    }
+
+    /** Returns the host's own addresses at which other hosts may reach it, the best first. */
     public List<HostAddress> reachable() {
         return ranked().filter(each -> kind(each).compareTo(Kind.TUNNEL) <= 0).toList();
     }
@@ -98,7 +106,7 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
     }
 
     /**
-     * The last criteria avoid floating addresses, which often have an alias, a subnet of their own or none. Among
+     * The last criteria avoid unmarked floating addresses, which often have an alias, a subnet of their own or none. Among
      * equal addresses the oldest wins, because the sort is stable.
      */
     private Comparator<HostAddress> suitability() {
@@ -125,6 +133,9 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
         }
         if (!address.isBindable()) {
             return Kind.TENTATIVE;
+        }
+        if (address.isFloating()) {
+            return Kind.FLOATING;
         }
         // PPP is point-to-point too, but it connects a host to its provider.
         if ((link.pointToPoint() && !link.name().startsWith("ppp"))

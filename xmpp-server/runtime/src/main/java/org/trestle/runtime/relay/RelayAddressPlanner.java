@@ -178,6 +178,7 @@ public final class RelayAddressPlanner {
         }
         named.stream()
                 .filter(address -> !address.isAnyLocalAddress() && !address.isLoopbackAddress())
+                .filter(address -> !isFloating(address, network) || isListed(address, request))
                 .forEach(candidates::add);
         if (everywhere) {
             // The other IP version must not come from a VPN or a private network, which clients cannot reach.
@@ -193,6 +194,16 @@ public final class RelayAddressPlanner {
                     .forEach(candidates::add);
         }
         return candidates;
+    }
+
+    /** Relayed ports use a floating address only if the operator has given the address itself, and not just its interface. */
+    private static boolean isFloating(InetAddress address, HostNetwork network) {
+        return network.find(address).filter(HostAddress::isFloating).isPresent();
+    }
+
+    private static boolean isListed(InetAddress address, Request request) {
+        return request.listenSpecs().stream()
+                .anyMatch(spec -> address.equals(NetUtil.createInetAddressFromIpAddressString(spec)));
     }
 
     /**

@@ -35,6 +35,9 @@ final class HostNetworkTest {
             floating host address  | 192.0.2.5    | eth0 192.0.2.99/32; eth0 192.0.2.5/24
             floating alias         | 192.0.2.5    | eth0:1 192.0.2.99/24; eth0 192.0.2.5/24
             floating other subnet  | 192.0.2.5    | eth0 203.0.113.9/24; eth0 192.0.2.5/24; default eth0 192.0.2.1 0
+            marked floating only   | none         | eth0:vip 192.0.2.99/32; eth0 2001:db8::99/128 deprecated; default eth0 192.0.2.1 0
+            marked floating uplink | 10.0.0.5     | eth0:vip 192.0.2.99/24; eth1 10.0.0.5/24; default eth0 192.0.2.1 0
+            marked floating IPv4   | 2001:db8::5  | eth0:vip 192.0.2.99/32; eth0 2001:db8::5/64
             floating added later   | 192.0.2.99   | eth0 192.0.2.99/24; eth0 192.0.2.5/24; default eth0 192.0.2.1 0
             """)
     void choosesTheAddressThatOthersReach(String kind, String expected, String description) {
