@@ -23,6 +23,12 @@ public record AllowedPeers(IpNetwork network, int firstPort, int lastPort) {
     public static AllowedPeers of(String text) {
         Matcher parts = WITH_PORTS.matcher(text);
         if (!parts.matches()) {
+            // The last group of an IPv6 address cannot be told from a port.
+            if (text.contains(":") && !text.contains("/")) {
+                throw new IllegalArgumentException(
+                        "'" + text
+                                + "' is ambiguous or invalid; write a port as 10.1.0.7:10000 or [fd00::7]:10000, and a whole IPv6 address as fd00::7/128");
+            }
             return new AllowedPeers(IpNetwork.of(text), 0, 0);
         }
         int first = Integer.parseInt(parts.group("first"));
