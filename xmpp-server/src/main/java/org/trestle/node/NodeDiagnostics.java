@@ -9,7 +9,6 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.calls.space.GuestPolicyStore;
-import org.trestle.feature.reachability.admin.PublicHostnameChecks;
 import org.trestle.operations.diagnostics.doctor.FlushTimeCheck;
 import org.trestle.operations.diagnostics.doctor.HostChecks;
 import org.trestle.operations.diagnostics.doctor.HostResources;
@@ -70,8 +69,7 @@ final class NodeDiagnostics implements AutoCloseable {
                 new LinkHostResolver.Dependencies(
                         topologySource,
                         resolver,
-                        (host, address) -> PublicHostnameChecks.leadsToCluster(
-                                cluster, host + ":" + config.node().webPort(), address),
+                        () -> hasProxies,
                         () -> guests.get().url() != null,
                         runtime.timers,
                         threads));

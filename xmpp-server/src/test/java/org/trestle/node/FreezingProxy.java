@@ -12,17 +12,12 @@ import java.util.concurrent.Executors;
 
 /** Forwards TCP connections until it is frozen. It then drops everything, including the ends of connections, like a firewall. */
 final class FreezingProxy implements AutoCloseable {
-    private final ServerSocket listener;
+    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private volatile boolean frozen;
 
     FreezingProxy(InetSocketAddress target) throws IOException {
-        this(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target);
-    }
-
-    FreezingProxy(InetSocketAddress address, InetSocketAddress target) throws IOException {
-        listener = new ServerSocket(address.getPort(), 50, address.getAddress());
         threads.submit(() -> {
             while (true) {
                 Socket near = listener.accept();

@@ -2,11 +2,13 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -93,16 +95,24 @@ final class LinkHostTest {
         });
         node.run("dns check");
 
-        // The machine at the domain's address is at first no part of the cluster, and then its load balancer.
+        // Another server has the domain's address, and must get no request.
+        try (ServerSocketChannel website = ServerSocketChannel.open()) {
+            website.bind(new InetSocketAddress("127.0.0.2", webPort())).configureBlocking(false);
+            publish("example.com. 300 IN A 127.0.0.2");
+            node.run("dns check");
+            assertEquals("xmpp1.example.com", linkHost());
+            assertNull(website.accept());
+        }
+    }
+
+    @Test
+    void linksKeepTheDomainBehindAProxy() throws Exception {
+        node.with("web.proxies = [\"127.0.0.2/32\"]");
+        start();
+        install(node, "example.com", "xmpp1.example.com");
         publish("example.com. 300 IN A 127.0.0.2");
         node.run("dns check");
-        assertEquals("xmpp1.example.com", linkHost());
-        FreezingProxy balancer = new FreezingProxy(
-                new InetSocketAddress("127.0.0.2", webPort()), new InetSocketAddress("127.0.0.1", webPort()));
-        try (balancer) {
-            node.run("dns check");
-            assertEquals("example.com", linkHost());
-        }
+        assertEquals("example.com", linkHost());
     }
 
     @Test
@@ -114,7 +124,7 @@ final class LinkHostTest {
         assertWarns("name example.com, which has no address");
         assertWarns("install a certificate that includes xmpp1.example.com");
         publish("example.com. 300 IN A 127.0.0.2");
-        assertWarns("this cluster does not answer at its address 127.0.0.2 on port " + webPort());
+        assertWarns("whose address 127.0.0.2 is not a known address of any node");
         publish("example.com. 300 IN A 127.0.0.1");
         node.run("dns check");
     }

@@ -30,9 +30,9 @@ public record HttpsOrigin(
 
     /** Where the addresses of a host lead. */
     public enum Destination {
-        /** To a node, directly or through a proxy. */
+        /** To a node, or to any address if the node is configured for a proxy. */
         CLUSTER,
-        /** To another server, as far as this node can tell. */
+        /** To an address that no node has. */
         ELSEWHERE
     }
 

@@ -7,7 +7,6 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,7 +18,6 @@ import org.slf4j.LoggerFactory;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
-import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -111,18 +109,17 @@ public final class DnsCheck {
     }
 
     private CompletionStage<List<DiagnosticFinding>> found(ClusterTopology topology) {
-        List<Name> linkHosts = links.candidates(topology).stream()
-                .filter(host -> !HostName.isAddress(host))
-                .map(DnsReply::name)
-                .toList();
+        List<Name> linkHosts =
+                links.candidates(topology).stream().map(DnsReply::name).toList();
         return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology), linkHosts)
                 .thenCombineAsync(
-                        CompletableFuture.supplyAsync(() -> Optional.ofNullable(links.verify(topology)), executor),
-                        (survey, link) -> DnsLinter.findings(
+                        CompletableFuture.supplyAsync(() -> links.verify(topology), executor)
+                                .thenCompose(chosen -> chosen),
+                        (survey, chosen) -> DnsLinter.findings(
                                 survey,
                                 ExpectedRecords.lines(topology),
                                 ClusterDnsTopologyProvider.addresses(topology, resolver),
-                                link.orElse(null)),
+                                chosen),
                         executor);
     }
 

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.ResolverAddress;
 import org.trestle.feature.federation.admin.RemoteXmppServerResolver;
@@ -65,21 +64,19 @@ final class DnsLinter {
      */
     static List<DiagnosticFinding> findings(
             SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
-        return findings(survey, lines, nodes, null);
+        return findings(survey, lines, nodes, List.of());
     }
 
-    /** @param link the host of this node's links, which the survey includes; null to check none */
+    /** @param links the hosts of this node's links, which the survey includes */
     static List<DiagnosticFinding> findings(
             SrvRepliesByResolver survey,
             List<ZoneRecord> lines,
             Map<String, Set<InetAddress>> nodes,
-            @Nullable LinkHost link) {
+            List<LinkHost> links) {
         DnsLinter lint = new DnsLinter(survey, lines, nodes);
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
-        if (link != null) {
-            lint.link(link);
-        }
+        links.forEach(lint::link);
         lint.found.addAll(lint.later);
         return lint.found.stream().distinct().toList();
     }
@@ -100,14 +97,14 @@ final class DnsLinter {
             unanswered(Set.of(), link.host());
         } else if (addresses.isEmpty()) {
             add(Set.of(), subject + ", which has no address", alternative + address(host));
-        } else if (!link.leadsToCluster()) {
+        } else if (link.isForeign()) {
             add(
                     Set.of(),
-                    subject + ", but this cluster does not answer at its address " + describe(addresses) + " on port "
-                            + link.port(),
+                    subject + ", whose address " + describe(addresses)
+                            + " is not a known address of any node of this cluster",
                     alternative + "correct the address of " + link.host()
-                            + "; if it is a proxy's or a NAT's, forward that "
-                            + "port to the nodes, or set trestle.node.web-port to the one that is forwarded");
+                            + "; if it is a load balancer's, set trestle.node.public-name = " + link.host()
+                            + " on all nodes");
         }
     }
 

@@ -1,21 +1,15 @@
 package org.trestle.operations.dns;
 
-import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,53 +25,59 @@ import org.trestle.base.time.Timers;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.runtime.config.HostName;
 import org.xbill.DNS.Type;
+import org.xbill.DNS.lookup.NoSuchDomainException;
+import org.xbill.DNS.lookup.NoSuchRRSetException;
 
 /**
- * Finds out where the hosts lead that this node's links can name, so that {@link HttpsOrigin} can choose one that works. The XMPP
- * domain, for example, leads to the nodes in some deployments, and to a company's web server in others. Thread-safe.
+ * Looks up the hosts that this node's links can name, so that {@link HttpsOrigin} can choose one that leads to the cluster. The XMPP
+ * domain, for example, leads to the nodes in some deployments, and to a company's web server in others. This class only queries the
+ * node's resolvers, and never connects to a host. Thread-safe.
  */
 public final class LinkHostResolver implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LinkHostResolver.class);
 
-    /** The first intervals are short, because the network or a load balancer may not be ready when the node starts. */
+    /** The first intervals are short, because the network may not be ready when the node starts. */
     private static final Backoff LOOKUP_INTERVAL = new Backoff(Duration.ofSeconds(2), Duration.ofMinutes(1));
-
-    private static final Backoff PROBE_INTERVAL = new Backoff(Duration.ofSeconds(2), Duration.ofHours(1));
-    private static final int MAX_PROBED_ADDRESSES = 2;
 
     /** The address that Debian's {@code /etc/hosts} gives to a machine's own name, which hides the name's record. */
     private static final String OWN_NAME_ADDRESS = "127.0.1.1";
 
     private final Dependencies dependencies;
     private final HttpsOrigin origin;
-    private final Map<String, Probe> probes = new ConcurrentHashMap<>();
     private volatile Map<String, Destination> destinations = Map.of();
     private Timers.@Nullable Timer timer;
     private Duration interval = LOOKUP_INTERVAL.first();
     private boolean closed;
 
     /**
-     * @param probe tests whether this cluster answers HTTPS requests for a host at an address, such as a load balancer's; blocks
+     * @param isProxied whether this node is configured for a proxy, whose addresses it does not know
      * @param hasOperatorUrl whether an operator has set the URL of the links, which has its own check
      * @param executor runs the blocking work
      */
     public record Dependencies(
             ClusterDnsTopologyProvider topologySource,
             DnsResolver resolver,
-            BiPredicate<String, InetAddress> probe,
+            BooleanSupplier isProxied,
             BooleanSupplier hasOperatorUrl,
             Timers timers,
             Executor executor) {}
 
-    /** The result of the latest probe of a host, and the pause before a failed one is repeated. */
-    private record Probe(Set<InetAddress> addresses, boolean succeeded, long nanos, Duration pause) {}
-
     /**
      * The host that this node's links name.
      *
+     * @param isForeign whether it leads to no node, although neither a proxy nor the name itself is configured
      * @param ownName the name of this node, which differs from the host if the certificate lacks it or the domain is preferred
      */
-    record LinkHost(String host, int port, boolean leadsToCluster, String ownName) {}
+    record LinkHost(String host, boolean isForeign, String ownName) {}
+
+    /** @param isComplete whether the resolvers have answered, so that a lack of addresses is a fact */
+    private record Lookup(List<InetAddress> addresses, boolean isComplete) {
+        Lookup and(Lookup other) {
+            return new Lookup(
+                    Stream.concat(addresses.stream(), other.addresses.stream()).toList(),
+                    isComplete && other.isComplete);
+        }
+    }
 
     /** @param unresolved this node's origins, without knowledge of where their hosts lead */
     public LinkHostResolver(HttpsOrigin unresolved, Dependencies dependencies) {
@@ -85,7 +85,7 @@ public final class LinkHostResolver implements AutoCloseable {
         this.origin = unresolved.withDestinations(() -> destinations);
     }
 
-    /** Returns this node's origins, which follow the results of the lookups. */
+    /** Returns this node's origins, which follow the results of the lookups without waiting for them. */
     public HttpsOrigin origin() {
         return origin;
     }
@@ -109,7 +109,8 @@ public final class LinkHostResolver implements AutoCloseable {
             interval = LOOKUP_INTERVAL.after(interval);
         }
         try {
-            CompletableFuture.runAsync(this::resolveAlternatives, dependencies.executor())
+            CompletableFuture.supplyAsync(this::resolveAlternatives, dependencies.executor())
+                    .thenCompose(resolved -> resolved)
                     .exceptionally(failure -> {
                         log.warn("cannot look up the hosts for links; will retry: {}", failure.toString());
                         return null;
@@ -119,119 +120,86 @@ public final class LinkHostResolver implements AutoCloseable {
         }
     }
 
-    private void resolveAlternatives() {
+    private CompletionStage<Void> resolveAlternatives() {
         ClusterTopology topology = dependencies.topologySource().now();
-        if (topology != null && candidates(topology).size() > 1) {
-            resolve(topology, false);
-        }
+        return topology != null && candidates(topology).size() > 1
+                ? resolve(topology)
+                : CompletableFuture.completedFuture(null);
     }
 
-    /** Returns the hosts among which this node chooses for its links. */
+    /** Returns the names among which this node chooses for its links. */
     List<String> candidates(ClusterTopology topology) {
-        return origin.linkHosts(topology.domains().get(0));
+        return origin.linkHosts(topology.domains().get(0)).stream()
+                .filter(host -> !HostName.isAddress(host))
+                .toList();
     }
 
-    /** Resolves and probes the hosts again. Returns null if the links do not contain a name that this node chooses. Blocks. */
-    @Nullable
-    LinkHost verify(ClusterTopology topology) {
-        if (dependencies.hasOperatorUrl().getAsBoolean()
-                || origin.edges().get() != null
-                || candidates(topology).isEmpty()) {
-            return null;
+    /**
+     * Looks the hosts up again, and returns the chosen one. The list is empty if the links do not contain a name that this node chooses.
+     * Blocks while the nodes' addresses are resolved.
+     */
+    CompletionStage<List<LinkHost>> verify(ClusterTopology topology) {
+        if (dependencies.hasOperatorUrl().getAsBoolean() || origin.edges().get() != null) {
+            return CompletableFuture.completedFuture(List.of());
         }
-        Map<String, Set<InetAddress>> addresses = resolve(topology, true);
         String domain = topology.domains().get(0);
-        String host = origin.linkHost(domain);
-        if (host == null || HostName.isAddress(host)) {
-            return null;
-        }
-        Set<InetAddress> own = addresses.get(host);
-        boolean leadsToCluster = own != null
-                && (destinations.get(host) == Destination.CLUSTER
-                        || (!host.equals(addresses.keySet().iterator().next()) && isForwarded(host, own, true)));
-        return new LinkHost(
-                host, origin.node().webPort(), leadsToCluster, origin.node().hostName(domain));
+        return resolve(topology)
+                .thenApply(resolved -> Stream.ofNullable(origin.linkHost(domain))
+                        .filter(host -> !HostName.isAddress(host))
+                        .map(host -> new LinkHost(
+                                host,
+                                destinations.get(host) == Destination.ELSEWHERE
+                                        && !host.equals(origin.node().publicName()),
+                                origin.node().hostName(domain)))
+                        .toList());
     }
 
-    /** Updates the destinations, and returns the addresses of the hosts. */
-    private Map<String, Set<InetAddress>> resolve(ClusterTopology topology, boolean isRequested) {
-        List<String> candidates = candidates(topology);
-        Map<String, Set<InetAddress>> addresses = lookUp(candidates);
-        probes.keySet().retainAll(candidates);
-        if (addresses.isEmpty()) {
-            return addresses; // The resolvers may be down, which says nothing against the earlier results.
-        }
-        Set<InetAddress> nodes = new HashSet<>();
-        nodes.add(InetAddress.getLoopbackAddress());
-        ClusterDnsTopologyProvider.addresses(topology, dependencies.resolver())
-                .values()
-                .forEach(nodes::addAll);
-        Map<String, Destination> found = new HashMap<>();
-        addresses.forEach((host, own) -> {
-            boolean isNode = !Collections.disjoint(own, nodes)
-                    || own.stream().anyMatch(address -> address.getHostAddress().equals(OWN_NAME_ADDRESS));
-            found.put(host, isNode ? Destination.CLUSTER : Destination.ELSEWHERE);
-        });
-        // Only the preferred host is probed, and unasked only if the result can change the choice.
-        String preferred = addresses.keySet().iterator().next();
-        if (found.get(preferred) == Destination.ELSEWHERE
-                && !HostName.isAddress(preferred)
-                && (isRequested || addresses.size() > 1)
-                && isForwarded(preferred, addresses.getOrDefault(preferred, Set.of()), isRequested)) {
-            found.put(preferred, Destination.CLUSTER);
-        }
-        destinations = Map.copyOf(found);
-        return addresses;
+    private CompletionStage<Void> resolve(ClusterTopology topology) {
+        Set<InetAddress> nodes =
+                ClusterDnsTopologyProvider.addresses(topology, dependencies.resolver()).values().stream()
+                        .flatMap(Set::stream)
+                        .collect(Collectors.toSet());
+        Map<String, CompletableFuture<Lookup>> lookups = candidates(topology).stream()
+                .collect(Collectors.toMap(
+                        host -> host, host -> lookUp(host, Type.A).thenCombine(lookUp(host, Type.AAAA), Lookup::and)));
+        return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> {
+                    Map<String, Destination> found = new HashMap<>();
+                    lookups.forEach((host, lookup) -> {
+                        Destination destination = destination(host, lookup.join(), nodes);
+                        if (destination != null) {
+                            found.put(host, destination);
+                        }
+                    });
+                    destinations = Map.copyOf(found);
+                });
     }
 
-    /** Returns whether a proxy or a NAT at these addresses forwards the host. A success holds until the addresses change. */
-    private boolean isForwarded(String host, Set<InetAddress> addresses, boolean isRequested) {
-        Probe last = probes.get(host);
-        Duration pause = PROBE_INTERVAL.first();
-        if (last != null && !isRequested && last.addresses().equals(addresses)) {
-            if (last.succeeded()
-                    || dependencies.timers().nanos() - last.nanos()
-                            < last.pause().toNanos()) {
-                return last.succeeded();
-            }
-            pause = PROBE_INTERVAL.after(last.pause());
+    /** Returns null for a host without an address. While the resolvers do not answer, the earlier result stays. */
+    private @Nullable Destination destination(String host, Lookup lookup, Set<InetAddress> nodes) {
+        if (lookup.addresses().isEmpty()) {
+            return lookup.isComplete() ? null : destinations.get(host);
         }
-        boolean succeeded = addresses.stream()
-                .limit(MAX_PROBED_ADDRESSES)
-                .anyMatch(address -> dependencies.probe().test(host, address));
-        probes.put(host, new Probe(addresses, succeeded, dependencies.timers().nanos(), pause));
-        return succeeded;
+        boolean isNode = lookup.addresses().stream()
+                .anyMatch(address ->
+                        nodes.contains(address) || address.getHostAddress().equals(OWN_NAME_ADDRESS));
+        return isNode || dependencies.isProxied().getAsBoolean() ? Destination.CLUSTER : Destination.ELSEWHERE;
     }
 
-    /** Returns the addresses of those hosts that have any, in the order of the hosts. */
-    private Map<String, Set<InetAddress>> lookUp(List<String> hosts) {
-        Map<String, CompletableFuture<Set<InetAddress>>> pending = new LinkedHashMap<>();
-        hosts.forEach(host -> pending.put(host, lookUp(host)));
-        Map<String, Set<InetAddress>> found = new LinkedHashMap<>();
-        pending.forEach((host, addresses) -> found.put(host, addresses.join()));
-        found.values().removeIf(Set::isEmpty);
-        return found;
-    }
-
-    private CompletableFuture<Set<InetAddress>> lookUp(String host) {
-        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-        if (literal != null) {
-            return CompletableFuture.completedFuture(Set.of(literal));
-        }
-        return lookUp(host, Type.A)
-                .thenCombine(
-                        lookUp(host, Type.AAAA),
-                        (ipv4, ipv6) -> Stream.concat(ipv4.stream(), ipv6.stream())
-                                .collect(Collectors.toCollection(LinkedHashSet::new)));
-    }
-
-    private CompletableFuture<List<InetAddress>> lookUp(String host, int type) {
+    private CompletableFuture<Lookup> lookUp(String host, int type) {
         return dependencies
                 .resolver()
                 .lookup(DnsReply.name(host), type)
-                .thenApply(records -> records.stream().map(DnsResolver::address).toList())
-                .exceptionally(unresolved -> List.of())
+                .thenApply(records ->
+                        new Lookup(records.stream().map(DnsResolver::address).toList(), true))
+                .exceptionally(failure -> new Lookup(List.of(), isNegativeAnswer(failure)))
                 .toCompletableFuture();
+    }
+
+    private static boolean isNegativeAnswer(@Nullable Throwable failure) {
+        return failure instanceof NoSuchDomainException
+                || failure instanceof NoSuchRRSetException
+                || (failure != null && isNegativeAnswer(failure.getCause()));
     }
 
     @Override

@@ -125,7 +125,7 @@ public final class FakeZones {
                         () -> null,
                         host -> null),
                 new LinkHostResolver.Dependencies(
-                        sites, resolver, (host, at) -> false, () -> false, new SimTimers(), Runnable::run));
+                        sites, resolver, () -> false, () -> false, new SimTimers(), Runnable::run));
         DnsCheck check = new DnsCheck(sites, resolver, links, new ClusterQuery(cluster), Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> bridgesConnected);
     }

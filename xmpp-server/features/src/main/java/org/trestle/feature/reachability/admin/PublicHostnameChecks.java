@@ -13,7 +13,6 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsResolver;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.reachability.CallJoinPageHostCheck;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
@@ -21,7 +20,6 @@ import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ServerCertificateTrustCheck;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -100,7 +98,12 @@ public final class PublicHostnameChecks implements Subsystem {
                     check.description() + ", according to this node's resolvers",
                     check.remedy()));
         }
-        CallJoinPageHostCheck check = check(parts.cluster(), trust);
+        CallJoinPageHostCheck check = new CallJoinPageHostCheck(
+                parts.cluster().status().peers().stream()
+                        .map(peer -> ReachabilityReportStore.identity(peer.id()))
+                        .collect(Collectors.toSet()),
+                trust,
+                STEP_TIMEOUT);
         List<DiagnosticFinding> found = new ArrayList<>();
         for (InetAddress address : addresses) {
             if (isPublicAddressOfNode(address)) {
@@ -120,24 +123,6 @@ public final class PublicHostnameChecks implements Subsystem {
             }
         }
         return found;
-    }
-
-    private static CallJoinPageHostCheck check(Cluster cluster, ServerCertificateTrustCheck trust) {
-        return new CallJoinPageHostCheck(
-                cluster.status().peers().stream()
-                        .map(peer -> ReachabilityReportStore.identity(peer.id()))
-                        .collect(Collectors.toSet()),
-                trust,
-                STEP_TIMEOUT);
-    }
-
-    /** Returns whether a member answers an HTTPS request for {@code host:port} that is sent to this address. Blocks. */
-    public static boolean leadsToCluster(Cluster cluster, String hostAndPort, InetAddress address) {
-        return check(cluster, new ServerCertificateTrustCheck(List.of()))
-                        .at(hostAndPort, address)
-                        .get(0)
-                        .outcome()
-                == CheckOutcome.VERIFIED;
     }
 
     /** Returns whether the node itself, and not a proxy on its host, listens at the name's port. */
