@@ -69,61 +69,17 @@ final class GuideIT {
 
     @Test
     void theChaptersLeadToAClusterThatSurvivesARestoreAnUpgradeAndAReplacement() throws Exception {
-        try {
-            formCluster();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            publishRecords();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            installCertificate();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            connectBridge();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            inviteUser();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            relayPackets();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            monitor();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            takeBackups();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            restoreLostCluster();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            upgrade();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
-        try {
-            replaceNode();
-        } catch (Exception | AssertionError t) {
-            GuideReader.pause(t);
-        }
+        formCluster();
+        publishRecords();
+        installCertificate();
+        connectBridge();
+        inviteUser();
+        relayPackets();
+        monitor();
+        takeBackups();
+        restoreLostCluster();
+        upgrade();
+        replaceNode();
         guide.assertFinished();
     }
 
@@ -214,7 +170,8 @@ final class GuideIT {
         alice.awaitBridge("xmpp1");
         assertEquals(bridge, process("media1", "bridge"), "the upgrade has ended the bridge's connection");
 
-        guide.runThrough("systemctl restart trestle-connector");
+        String connectorUpgrade = guide.runThrough("systemctl restart trestle-connector");
+        assertFalse(connectorUpgrade.contains("The node does not answer"), connectorUpgrade);
         assertFalse(machines.run("media1", "systemctl show --property=StatusText trestle-connector")
                 .contains("restart pending"));
         alice.awaitBridge("xmpp1");
@@ -264,11 +221,10 @@ final class GuideIT {
         return machines.run(host, "systemctl show --value --property=InvocationID " + unit);
     }
 
-    /** Prometheus evaluates its rules once a minute. */
     private void awaitPrometheus(String query, String expected) {
         String command = "promtool query instant http://localhost:9090 '" + query + "'";
         Await.untilTrue(
-                Await.TIMEOUT.multipliedBy(3),
+                Await.TIMEOUT.multipliedBy(2),
                 () -> query + " has " + expected + ": " + machines.run("monitor", command),
                 () -> machines.run("monitor", command).contains(expected));
     }

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.trestle.deploy.install.SystemdMachines;
 import org.trestle.deploy.support.Namespaces;
+import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.Shell;
 import org.trestle.deploy.support.TestResources;
 
@@ -79,7 +80,21 @@ final class GuideMachines {
                     ssh-keygen -y -f .ssh/id_ed25519 >.ssh/authorized_keys
                     echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts
                     systemctl start systemd-user-sessions ssh""");
+            if (NODES.contains(host)) {
+                saveProcessorTime(host);
+            }
         }
+    }
+
+    /** Each upgrade would wait minutes for the preparation, which {@code PackageIT} and the spare machine cover. */
+    private void saveProcessorTime(String node) {
+        run(node, """
+                systemctl mask trestle-prepare
+                mkdir /etc/systemd/system/trestle.service.d
+                cat >/etc/systemd/system/trestle.service.d/java.conf <<END
+                [Service]
+                Environment="TRESTLE_JAVA_OPTS=%s"
+                END""".formatted(NodeProcess.CHEAP_JAVA));
     }
 
     /** Cuts the power of machines, and discards their disks. */

@@ -68,8 +68,7 @@ final class GuideReader {
             Shell.Result result = paste(block, List.of(host)).get(0);
             while (!isRight.test(result)) {
                 if (Instant.now().isAfter(deadline)) {
-                    pause(failure(block, host, result, "succeed and print " + List.of(patterns)));
-                    break;
+                    throw failure(block, host, result, "succeed and print " + List.of(patterns));
                 }
                 LockSupport.parkNanos(REPETITION_PAUSE.toNanos());
                 result = paste(block, List.of(host)).get(0);
@@ -101,7 +100,7 @@ final class GuideReader {
             List<Shell.Result> results = paste(block, hosts);
             for (int i = 0; i < hosts.size(); i++) {
                 if (results.get(i).exit() != 0 || results.get(i).text().contains("FAILURE")) {
-                    pause(failure(block, hosts.get(i), results.get(i), "succeed"));
+                    throw failure(block, hosts.get(i), results.get(i), "succeed");
                 }
                 output.append(results.get(i).text());
             }
@@ -158,14 +157,5 @@ final class GuideReader {
             define("USERNAME", credentials.group(1));
             define("PASSWORD", credentials.group(2));
         }
-    }
-
-    static void pause(Throwable t) {
-        System.out.println("!!!!! PAUSED " + Instant.now());
-        t.printStackTrace(System.out);
-        System.out.flush();
-        java.io.File go = new java.io.File("/work/scratch/guidetest/go");
-        for (int i = 0; i < 90 && !go.delete() && !new java.io.File("/work/scratch/guidetest/nopause").exists(); i++)
-            LockSupport.parkNanos(1_000_000_000L);
     }
 }
