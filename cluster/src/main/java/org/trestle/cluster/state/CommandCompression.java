@@ -31,7 +31,7 @@ final class CommandCompression {
                 .writeByte(CommandCodec.VERSION)
                 .writeByte(KIND)
                 .writeMedium(command.length);
-        new Snappy().encode(Unpooled.wrappedBuffer(command), out, command.length);
+        Snappy.withHashTableReuse().encode(Unpooled.wrappedBuffer(command), out, command.length);
         return out.readableBytes() < command.length - command.length / 8 ? ByteBufUtil.getBytes(out) : command;
     }
 

@@ -10,8 +10,14 @@ import org.trestle.protocol.jid.Jid;
  * added. In arguments, null stands for all addresses.
  */
 final class AddressFilter {
+    private static final int NONE = -1;
+
     private final int bits;
-    private @Nullable BitSet hashes;
+
+    /** Most filters have one address, for which a bit set would take up to 8 KiB. */
+    private int firstHash = NONE;
+
+    private @Nullable BitSet otherHashes;
     private boolean hasAll;
 
     /** @param bits the number of distinct hashes; a power of two */
@@ -20,22 +26,31 @@ final class AddressFilter {
     }
 
     boolean isEmpty() {
-        return !hasAll && hashes == null;
+        return !hasAll && firstHash == NONE;
     }
 
     void add(@Nullable List<Jid> addresses) {
         hasAll |= addresses == null;
         for (int i = 0; addresses != null && !hasAll && i < addresses.size(); i++) {
-            allocated().set(hashOf(addresses.get(i)));
+            addHash(hashOf(addresses.get(i)));
+        }
+    }
+
+    private void addHash(int hash) {
+        if (firstHash == NONE) {
+            firstHash = hash;
+        } else if (hash != firstHash) {
+            allocated().set(hash);
         }
     }
 
     boolean containsAny(@Nullable List<Jid> addresses) {
-        if (addresses == null || hasAll || hashes == null) {
+        if (addresses == null || hasAll || firstHash == NONE) {
             return !isEmpty();
         }
         for (int i = 0; i < addresses.size(); i++) {
-            if (hashes.get(hashOf(addresses.get(i)))) {
+            int hash = hashOf(addresses.get(i));
+            if (hash == firstHash || (otherHashes != null && otherHashes.get(hash))) {
                 return true;
             }
         }
@@ -45,22 +60,26 @@ final class AddressFilter {
     /** Moves all addresses into a filter of the same size. */
     void moveTo(AddressFilter other) {
         other.hasAll |= hasAll;
-        if (hashes != null) {
-            other.allocated().or(hashes);
+        if (firstHash != NONE) {
+            other.addHash(firstHash);
+        }
+        if (otherHashes != null) {
+            other.allocated().or(otherHashes);
         }
         clear();
     }
 
     void clear() {
-        hashes = null;
+        firstHash = NONE;
+        otherHashes = null;
         hasAll = false;
     }
 
     private BitSet allocated() {
-        if (hashes == null) {
-            hashes = new BitSet();
+        if (otherHashes == null) {
+            otherHashes = new BitSet();
         }
-        return hashes;
+        return otherHashes;
     }
 
     private int hashOf(Jid address) {
