@@ -74,7 +74,8 @@ public final class RoomAdminCommands {
             .with("nickname", OutputSchema.TEXT, Occupant::nick)
             .with("jid", OutputSchema.TEXT, occupant -> occupant.jid().toString())
             .with("role", OutputSchema.TEXT, occupant -> occupant.role().value())
-            .with("presenceBytes", OutputSchema.NUMBER, occupant -> (long) occupant.presence().length);
+            .with("presenceBytes", OutputSchema.NUMBER, occupant ->
+                    (long) occupant.content().length());
 
     private static final OutputFields<Details> DETAILS = OutputFields.<Details>of()
             .with("room", OutputSchema.TEXT, room -> room.summary().address())
@@ -291,7 +292,8 @@ public final class RoomAdminCommands {
         text.append(room.occupants().isEmpty() ? "" : "Occupants:\n");
         room.occupants()
                 .forEach(occupant -> text.append("  " + occupant.nick() + ": " + occupant.jid() + ", "
-                        + occupant.role().value() + ", presence of " + count(occupant.presence().length, "byte")
+                        + occupant.role().value() + ", presence of "
+                        + count(occupant.content().length(), "byte")
                         + "\n"));
         return text.toString();
     }

@@ -327,29 +327,25 @@ public final class RoomBroadcaster {
 
     /** Returns the presence of an existing occupant as it is sent to a joining occupant. */
     private Presence existingPresence(LiveRoom live, Room room, Occupant occupant, Occupant by) {
-        OccupantPresenceCache.CachedPresence cachedPresence = live.presenceCache()
-                .of(occupant, room.affiliation(occupant.jid()), each -> cachedPresence(live, room, each));
         boolean showJid = room.config().nonAnonymous() || by.role() == Role.MODERATOR;
-        return new Presence(
-                Presence.Type.AVAILABLE,
-                by.jid(),
-                cachedPresence.from(),
-                null,
-                null,
-                showJid ? cachedPresence.withJid() : cachedPresence.withoutJid());
+        OccupantPresenceCache.CachedPresence cached = live.presenceCache()
+                .of(
+                        occupant,
+                        room.affiliation(occupant.jid()),
+                        showJid,
+                        each -> cachedPresence(live, room, each, showJid));
+        return new Presence(Presence.Type.AVAILABLE, by.jid(), cached.from(), null, null, cached.payload());
     }
 
-    private OccupantPresenceCache.CachedPresence cachedPresence(LiveRoom live, Room room, Occupant occupant) {
+    private OccupantPresenceCache.CachedPresence cachedPresence(
+            LiveRoom live, Room room, Occupant occupant, boolean showJid) {
         Affiliation affiliation = room.affiliation(occupant.jid());
         Element id = OccupantIds.element(live.occupantId(room, occupant));
         byte[] content = store.rules(live).presenceForOthers(occupant.presence());
-        Payload[] existingPresence = new Payload[2];
-        for (int i = 0; i < existingPresence.length; i++) {
-            Element item = item(occupant, affiliation, i == 0, Reason.NONE, NOT_RENAMED);
-            existingPresence[i] = MucElements.with(content, MucElements.user(item, List.of(), null), id);
-        }
+        Element item = item(occupant, affiliation, showJid, Reason.NONE, NOT_RENAMED);
+        Payload payload = MucElements.with(content, MucElements.user(item, List.of(), null), id);
         return new OccupantPresenceCache.CachedPresence(
-                occupant, affiliation, live.occupantJid(occupant.nick()), existingPresence[0], existingPresence[1]);
+                occupant, affiliation, live.occupantJid(occupant.nick()), payload);
     }
 
     /**

@@ -2,7 +2,9 @@ package org.trestle.feature.muc.model;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.base.crypto.Hmac;
@@ -17,7 +19,7 @@ import org.trestle.protocol.jid.Jid;
  *     occupants see only the presence of the primary one.
  * @param jid the real JID
  * @param session the ID of the client session, or the {@linkplain #sessionOf ID of one address} of a component
- * @param presence the content of the last presence, without the elements that the room adds
+ * @param content the content of the last presence, without the elements that the room adds
  * @param version the version of the occupant's row
  * @param identity the {@link AccountIdentity} of the real JID when the session joined
  */
@@ -27,7 +29,7 @@ public record Occupant(
         Jid jid,
         String session,
         Role role,
-        byte[] presence,
+        PresenceContent content,
         long version,
         long identity) {
     public static final String TABLE = "room-occupants";
@@ -44,6 +46,30 @@ public record Occupant(
 
     /** Separates a component's session ID from one of its addresses. No session ID of a peer contains this character. */
     private static final char ADDRESS_SEPARATOR = ' ';
+
+    /** A part of an array, which is usually the occupant's row. Every node would otherwise keep each presence twice. */
+    public record PresenceContent(byte[] array, int offset, int length) {
+        public PresenceContent {
+            Objects.checkFromIndexSize(offset, length, array.length);
+        }
+    }
+
+    public Occupant(
+            String nick,
+            boolean primary,
+            Jid jid,
+            String session,
+            Role role,
+            byte[] presence,
+            long version,
+            long identity) {
+        this(nick, primary, jid, session, role, new PresenceContent(presence, 0, presence.length), version, identity);
+    }
+
+    /** Returns a copy of the {@link #content}. */
+    public byte[] presence() {
+        return Arrays.copyOfRange(content.array, content.offset, content.offset + content.length);
+    }
 
     /** Returns the ID under which one address of a component occupies rooms. A row with it requires feature level 10. */
     public static String sessionOf(String peerSession, Jid address) {
@@ -98,11 +124,11 @@ public record Occupant(
     }
 
     public Occupant primary(boolean now) {
-        return new Occupant(nick, now, jid, session, role, presence, version, identity);
+        return new Occupant(nick, now, jid, session, role, content, version, identity);
     }
 
     public Occupant with(Role other) {
-        return new Occupant(nick, primary, jid, session, other, presence, version, identity);
+        return new Occupant(nick, primary, jid, session, other, content, version, identity);
     }
 
     public Occupant with(byte[] other) {
@@ -110,7 +136,7 @@ public record Occupant(
     }
 
     public Occupant withNickname(String other) {
-        return new Occupant(other, true, jid, session, role, presence, version, identity);
+        return new Occupant(other, true, jid, session, role, content, version, identity);
     }
 
     public byte[] encode() {
@@ -118,8 +144,8 @@ public record Occupant(
             out.writeUTF(jid.toString());
             out.writeUTF(session);
             out.writeUTF(role.value());
-            out.writeInt(presence.length);
-            out.write(presence);
+            out.writeInt(content.length);
+            out.write(content.array, content.offset, content.length);
             // The identity is optional: rows of older releases end before it.
             if (identity != AccountIdentity.NONE) {
                 out.writeLong(identity);
@@ -139,7 +165,9 @@ public record Occupant(
             Jid jid = Jid.of(in.readUTF());
             String session = in.readUTF();
             Role role = Role.of(in.readUTF());
-            byte[] presence = in.readNBytes(in.readInt());
+            int length = in.readInt();
+            PresenceContent content = new PresenceContent(row.value(), row.value().length - in.available(), length);
+            in.skipNBytes(length);
             long identity = in.available() > 0 ? in.readLong() : AccountIdentity.NONE;
             return new Occupant(
                     nick,
@@ -147,7 +175,7 @@ public record Occupant(
                     jid,
                     session,
                     role == null ? Role.VISITOR : role,
-                    presence,
+                    content,
                     row.version(),
                     identity);
         });

@@ -18,10 +18,11 @@ public final class OccupantPresenceCache {
      * The presence of one occupant. It is valid until the occupant's row or affiliation changes.
      *
      * @param from the occupant JID
-     * @param withJid the payload for recipients who may see the real JID
      */
-    public record CachedPresence(
-            Occupant occupant, Affiliation affiliation, FullJid from, Payload withJid, Payload withoutJid) {}
+    public record CachedPresence(Occupant occupant, Affiliation affiliation, FullJid from, Payload payload) {}
+
+    /** The variants are built separately, because most rooms need only one of them. */
+    private record Key(String session, boolean showsJid) {}
 
     private static final int MAX_CACHED_PRESENCE_BYTES = 4 << 10;
 
@@ -29,29 +30,33 @@ public final class OccupantPresenceCache {
      * The cached presence by session. It counts against no memory budget, so the garbage collector may discard it when
      * memory is short.
      */
-    private SoftReference<@Nullable Map<String, CachedPresence>> cache = new SoftReference<>(null);
+    private SoftReference<@Nullable Map<Key, CachedPresence>> cache = new SoftReference<>(null);
 
-    public CachedPresence of(Occupant occupant, Affiliation affiliation, Function<Occupant, CachedPresence> builder) {
-        Map<String, CachedPresence> bySession = cache.get();
+    /** @param showsJid whether the presence is for a recipient who may see the real JID */
+    public CachedPresence of(
+            Occupant occupant, Affiliation affiliation, boolean showsJid, Function<Occupant, CachedPresence> builder) {
+        Map<Key, CachedPresence> bySession = cache.get();
         if (bySession == null) {
             bySession = new HashMap<>();
             cache = new SoftReference<>(bySession);
         }
-        CachedPresence cached = bySession.get(occupant.session());
+        Key key = new Key(occupant.session(), showsJid);
+        CachedPresence cached = bySession.get(key);
         if (cached != null && cached.occupant.version() == occupant.version() && cached.affiliation == affiliation) {
             return cached;
         }
         CachedPresence built = builder.apply(occupant);
-        if (occupant.presence().length <= MAX_CACHED_PRESENCE_BYTES) {
-            bySession.put(occupant.session(), built);
+        if (occupant.content().length() <= MAX_CACHED_PRESENCE_BYTES) {
+            bySession.put(key, built);
         }
         return built;
     }
 
     void invalidate(String session) {
-        Map<String, CachedPresence> bySession = cache.get();
+        Map<Key, CachedPresence> bySession = cache.get();
         if (bySession != null) {
-            bySession.remove(session);
+            bySession.remove(new Key(session, true));
+            bySession.remove(new Key(session, false));
         }
     }
 }

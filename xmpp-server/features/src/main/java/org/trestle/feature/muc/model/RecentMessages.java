@@ -18,40 +18,51 @@ final class RecentMessages {
 
     /** A ring buffer of the most recent values. The value 0 marks an empty slot. */
     private static final class Ring {
-        private static final AtomicLongArray EMPTY = new AtomicLongArray(WINDOW_MESSAGES);
+        private static final AtomicLongArray EMPTY = new AtomicLongArray(0);
+        private static final int INITIAL_SLOTS = 8;
 
         /**
-         * The slots of the ring, allocated on first use. This saves memory, because most sessions use only one of their
-         * two rings (sequence numbers and message hashes).
+         * The first slots of the ring; the others are empty. The array grows on demand, because every node has two rings
+         * for each occupant, and most occupants send few messages.
          */
         private volatile AtomicLongArray values = EMPTY;
 
         private final AtomicInteger next = new AtomicInteger();
 
         void add(long value) {
-            if (isEmpty()) {
-                values = new AtomicLongArray(WINDOW_MESSAGES);
+            int slot = Math.floorMod(next.get(), WINDOW_MESSAGES);
+            if (slot == values.length()) {
+                long[] grown = new long[Math.max(INITIAL_SLOTS, 2 * slot)];
+                Arrays.setAll(grown, this::at);
+                values = new AtomicLongArray(grown);
             }
-            values.set(Math.floorMod(next.getAndIncrement(), WINDOW_MESSAGES), value);
+            next.incrementAndGet();
+            values.set(slot, value);
+        }
+
+        private long at(int slot) {
+            AtomicLongArray slots = values;
+            return slot < slots.length() ? slots.get(slot) : 0;
         }
 
         /** Returns the newest value, or 0 if the ring is empty. */
         long newest() {
-            return values.get(Math.floorMod(next.get() - 1, WINDOW_MESSAGES));
+            return at(Math.floorMod(next.get() - 1, WINDOW_MESSAGES));
         }
 
         boolean isEmpty() {
-            return values.get(0) == 0;
+            return at(0) == 0;
         }
 
         /** Returns the oldest value, or 0 until the ring is full. */
         long oldest() {
-            return values.get(Math.floorMod(next.get(), WINDOW_MESSAGES));
+            return at(Math.floorMod(next.get(), WINDOW_MESSAGES));
         }
 
         boolean contains(long value) {
-            for (int i = 0; i < WINDOW_MESSAGES; i++) {
-                if (values.get(i) == value) {
+            AtomicLongArray slots = values;
+            for (int i = 0; i < slots.length(); i++) {
+                if (slots.get(i) == value) {
                     return true;
                 }
             }

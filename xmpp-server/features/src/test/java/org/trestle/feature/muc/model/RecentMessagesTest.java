@@ -24,6 +24,18 @@ final class RecentMessagesTest {
     }
 
     @Test
+    void theRingKeepsItsNumbersWhileItGrows() {
+        lately.sessionMoved();
+        for (int number = 2; number <= 250; number += 2) {
+            assertTrue(lately.isNew(number, "", WORDS));
+            assertEquals(number, lately.lastNumber());
+            for (int earlier = 1; earlier <= number; earlier++) {
+                assertEquals(earlier % 2 == 0, lately.contains(earlier, "", WORDS));
+            }
+        }
+    }
+
+    @Test
     void unnumberedMessagesAreMatchedByIdAndContent() {
         assertTrue(lately.isNew(0, "a", WORDS));
         lately.sessionMoved();
