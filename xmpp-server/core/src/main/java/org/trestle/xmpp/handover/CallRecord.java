@@ -351,9 +351,7 @@ final class CallRecord {
 
     /** A room from before the pool may never show an owner. It is protected once its home has reported it as persistent. */
     private void onJoinAnswered(Jid user, String at) {
-        if (!settings.isCreationSeen
-                && !settings.isProtected()
-                && participants().isEmpty()) {
+        if (participants().isEmpty() && !settings.isCreationSeen && !settings.isProtected()) {
             settings.inquirer = user.bare().toString();
             setKeeper(at);
         }

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.budget.Principal;
@@ -20,6 +21,7 @@ import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.JingleMessageDetector;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
@@ -145,10 +147,9 @@ public final class HomeAssigner implements AutoCloseable {
         if (placement == null) {
             return;
         }
-        String owner = placement.owner();
         int payer = HomeBudget.creatorOf(priorities.principal(requester));
-        homes.updateIfOn(address, owner, home -> {
-            AddressHome next = rooms.afterCall(home, owner);
+        homes.updateIfOn(address, placement.owner(), home -> {
+            AddressHome next = rooms.afterCall(home, placement.owner());
             if (home.protection() == Protection.PERSISTENT) {
                 return next;
             }
@@ -306,7 +307,7 @@ public final class HomeAssigner implements AutoCloseable {
         CallPlacement placement = pools.placements().find(address);
         AddressHome home = homes.find(address);
         if (placement != null && placement.session().equals(session)) {
-            accept(home, placement.owner());
+            accept(home, placement.owner(), stanza);
             return use.needsPlacement() && placement.state() == State.IDLE
                     ? pools.setState(placement, State.RUNNING)
                     : null;
@@ -335,7 +336,7 @@ public final class HomeAssigner implements AutoCloseable {
             return placer.place(address, placer.reserve(sender), State.RUNNING, payer, next);
         }
         if (home != null && isOwn && home.standing() != Standing.QUERIED) {
-            accept(home, sender.name());
+            accept(home, sender.name(), stanza);
             return null;
         }
         return home != null || budget.tryAdd(payer) ? homes.putIfIdle(next) : null;
@@ -352,10 +353,13 @@ public final class HomeAssigner implements AutoCloseable {
                 : null;
     }
 
-    /** The home stays where it is, so no stanza waits for this commit. The next stanza repeats one that has failed. */
-    private void accept(@Nullable AddressHome home, String instance) {
+    /** No stanza waits for this commit, and the next one repeats it if it fails. A program that fails its calls may still answer queries. */
+    private void accept(@Nullable AddressHome home, String instance, Stanza stanza) {
+        boolean isResult = stanza instanceof Iq iq && !iq.isRequest();
+        UnaryOperator<AddressHome> update =
+                each -> isResult && each.hasFailed() ? each : each.on(instance, Standing.ACCEPTED, pools.now());
         if (home != null && home.standing() != Standing.ACCEPTED && acceptances.add(home.address())) {
-            homes.updateIfOn(home.address(), instance, each -> each.on(instance, Standing.ACCEPTED, pools.now()))
+            homes.updateIfOn(home.address(), instance, update)
                     .whenComplete((done, failure) -> acceptances.remove(home.address()));
         }
     }

@@ -99,6 +99,23 @@ final class PoolOutlierTest extends PoolFixture {
         assertEquals(healthy, ownerOf("n"));
     }
 
+    @Test
+    void aRetryGoesElsewhereAlthoughTheInstanceHasAnsweredAQuery() throws Exception {
+        Peer ann = user("ann");
+        join(ann, "n");
+        assertTrue(ann.next().isError());
+        Element query = Element.parse("<query xmlns='http://jabber.org/protocol/disco#info'/>");
+        ann.send(Iq.of(Iq.Type.GET, null, call("n"), "info", query));
+        pass(1);
+        assertFalse(ann.next().isError());
+
+        join(ann, "n");
+        pass(2);
+
+        assertEquals(healthy, ownerOf("n"));
+        assertEquals(List.of("n/ann"), broken.joins());
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void theRetryOfAnIgnoredJoinGoesElsewhereUnlessAnotherUserWaits(boolean isAlone) throws Exception {
