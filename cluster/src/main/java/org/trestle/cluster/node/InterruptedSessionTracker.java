@@ -15,6 +15,7 @@ import org.trestle.cluster.api.NodeId;
 final class InterruptedSessionTracker implements ClusterSessionDirectory.Listener {
     private final ClusterSessionDirectory directory;
     private final Map<NodeId, Set<String>> byNode = new HashMap<>();
+    private final Object lock = new Object();
     private boolean finished;
 
     InterruptedSessionTracker(ClusterSessionDirectory directory) {
@@ -23,25 +24,31 @@ final class InterruptedSessionTracker implements ClusterSessionDirectory.Listene
 
     /** The log that a node replays can contain the ends of earlier epochs too. */
     @Override
-    public synchronized void nodeLost(NodeId node) {
-        if (!finished) {
-            byNode.remove(node);
+    public void nodeLost(NodeId node) {
+        synchronized (lock) {
+            if (!finished) {
+                byNode.remove(node);
+            }
         }
     }
 
     @Override
-    public synchronized void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
-        if (!finished
-                && cause == ClusterSessionDirectory.Cause.NODE_LOST
-                && directory.bindings(binding.account()).isEmpty()) {
-            byNode.computeIfAbsent(binding.node(), first -> new HashSet<>()).add(binding.account());
+    public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+        synchronized (lock) {
+            if (!finished
+                    && cause == ClusterSessionDirectory.Cause.NODE_LOST
+                    && directory.bindings(binding.account()).isEmpty()) {
+                byNode.computeIfAbsent(binding.node(), first -> new HashSet<>()).add(binding.account());
+            }
         }
     }
 
     /** Stops tracking, and returns the accounts. The node's ID is not known while it loads its log, so it is given here. */
-    synchronized Set<String> finish(NodeId self) {
-        finished = true;
-        byNode.keySet().retainAll(Set.of(self));
-        return Set.copyOf(byNode.getOrDefault(self, Set.of()));
+    Set<String> finish(NodeId self) {
+        synchronized (lock) {
+            finished = true;
+            byNode.keySet().retainAll(Set.of(self));
+            return Set.copyOf(byNode.getOrDefault(self, Set.of()));
+        }
     }
 }

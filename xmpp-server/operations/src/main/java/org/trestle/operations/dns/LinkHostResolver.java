@@ -44,6 +44,7 @@ public final class LinkHostResolver implements AutoCloseable {
 
     private final Dependencies dependencies;
     private final HttpsOrigin origin;
+    private final Object lock = new Object();
     private volatile Map<String, Destination> destinations = Map.of();
     private Timers.@Nullable Timer timer;
     private Duration interval = LOOKUP_INTERVAL.first();
@@ -91,20 +92,24 @@ public final class LinkHostResolver implements AutoCloseable {
     }
 
     /** Looks the hosts up now, and then regularly. Call it again when the certificate or the domain changes. */
-    public synchronized void refresh() {
-        interval = LOOKUP_INTERVAL.first();
-        schedule(Duration.ZERO);
+    public void refresh() {
+        synchronized (lock) {
+            interval = LOOKUP_INTERVAL.first();
+            schedule(Duration.ZERO);
+        }
     }
 
-    private synchronized void schedule(Duration delay) {
-        if (timer != null) {
-            timer.cancel();
+    private void schedule(Duration delay) {
+        synchronized (lock) {
+            if (timer != null) {
+                timer.cancel();
+            }
+            timer = closed ? null : dependencies.timers().after(delay, this::tick);
         }
-        timer = closed ? null : dependencies.timers().after(delay, this::tick);
     }
 
     private void tick() {
-        synchronized (this) {
+        synchronized (lock) {
             schedule(interval);
             interval = LOOKUP_INTERVAL.after(interval);
         }
@@ -203,8 +208,10 @@ public final class LinkHostResolver implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        schedule(Duration.ZERO);
+    public void close() {
+        synchronized (lock) {
+            closed = true;
+            schedule(Duration.ZERO);
+        }
     }
 }
