@@ -68,7 +68,7 @@ final class PublishedPages {
                 .append(Goal.section(all))
                 .append(ReleaseLimit.section(all));
         all.forEach((workload, results) -> text.append("\n## " + workload.title + "\n\n")
-                .append(results.fill(workload.conditions + " Samples per server: " + results.sampleCounts()
+                .append(results.fill(workload.conditions + " Samples per server: " + sampleCounts(workload, results)
                         + ". Load average: {load}.\n\n"))
                 .append(results.table())
                 .append(workload == PublishedWorkload.PAIRED ? PairedControls.warning(results) : "")
@@ -137,5 +137,10 @@ final class PublishedPages {
         return results.servers().contains(TrestleXmppServer.THREE_NODES)
                 ? TrestleXmppServer.THREE_NODES
                 : TrestleXmppServer.ONE_NODE;
+    }
+
+    /** A cell of the paired benchmark stores one estimate, to which every round has contributed a sample. */
+    private static String sampleCounts(PublishedWorkload workload, Results results) {
+        return workload == PublishedWorkload.PAIRED ? Integer.toString(results.rounds()) : results.sampleCounts();
     }
 }
