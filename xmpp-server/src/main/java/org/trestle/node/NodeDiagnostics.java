@@ -59,7 +59,7 @@ final class NodeDiagnostics implements AutoCloseable {
                 config.advertised(),
                 services.relays::all,
                 () -> hasProxies || services.edges.origin() != null,
- runtime.floatingAddresses::query);
+                runtime.floatingAddresses::query);
         GuestPolicyStore guests = new GuestPolicyStore(cluster.tables());
         this.links = new LinkHostResolver(
                 new HttpsOrigin(

@@ -78,17 +78,20 @@ public final class ClusterDnsTopologyProvider {
         List<Peer> servers = cluster.status().servers();
         // A single node shares its name with no other node, even if that name is its proxy's.
         boolean isNamedAfterProxy = servers.size() == 1 && isProxied.getAsBoolean();
-        FloatingAddresses floating = floatingAddresses.get().toCompletableFuture().join();
-        Map<NodeId, String> assigned = floating.oneForEach(servers.stream().map(Peer::id).toList());
+        FloatingAddresses floating =
+                floatingAddresses.get().toCompletableFuture().join();
+        Map<NodeId, String> assigned =
+                floating.oneForEach(servers.stream().map(Peer::id).toList());
         List<String> shared = floating.except(assigned.values());
         for (Peer peer : servers) {
             nodes.add(new Node(
-                    peer.name(),
-                    peer.client().host(),
-                    peer.client().port(),
-                    relay(peer),
-                    !site.isEmpty() && !site.equals(peer.placement().site()),
-                    isNamedAfterProxy ? null : publicNames.unshared(peer.id())).withFloating(assigned.get(peer.id()), shared));
+                            peer.name(),
+                            peer.client().host(),
+                            peer.client().port(),
+                            relay(peer),
+                            !site.isEmpty() && !site.equals(peer.placement().site()),
+                            isNamedAfterProxy ? null : publicNames.unshared(peer.id()))
+                    .withFloating(assigned.get(peer.id()), shared));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()

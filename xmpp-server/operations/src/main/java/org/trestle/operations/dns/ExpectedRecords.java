@@ -71,7 +71,13 @@ final class ExpectedRecords {
             boolean isRemote,
             @Nullable String publicName,
             List<String> otherAddresses) {
-        Node(String name, String host, int clientPort, @Nullable Relay relay, boolean isRemote, @Nullable String publicName) {
+        Node(
+                String name,
+                String host,
+                int clientPort,
+                @Nullable Relay relay,
+                boolean isRemote,
+                @Nullable String publicName) {
             this(name, host, clientPort, relay, isRemote, publicName, List.of());
         }
 
@@ -88,7 +94,8 @@ final class ExpectedRecords {
          */
         Node withFloating(@Nullable String own, List<String> shared) {
             List<String> others = new ArrayList<>(shared);
-            boolean hasOwnRecord = HostName.isAddress(host) || (publicName != null && !publicName.equalsIgnoreCase(host));
+            boolean hasOwnRecord =
+                    HostName.isAddress(host) || (publicName != null && !publicName.equalsIgnoreCase(host));
             String published = host;
             if (own != null) {
                 published = hasOwnRecord ? own : host;

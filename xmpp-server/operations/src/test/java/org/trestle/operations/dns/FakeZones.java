@@ -116,8 +116,13 @@ public final class FakeZones {
             Cluster cluster, ClusterWideSettingsStore settings, LocalNodeSettingsManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
-        ClusterDnsTopologyProvider sites =
-                new ClusterDnsTopologyProvider(cluster, settings, listen, List::of, () -> false, () -> CompletableFuture.completedFuture(FloatingAddresses.NONE));
+        ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(
+                cluster,
+                settings,
+                listen,
+                List::of,
+                () -> false,
+                () -> CompletableFuture.completedFuture(FloatingAddresses.NONE));
         AdvertisedAddress address = AdvertisedAddress.configured("10.61.7.1", "trestle.node.address");
         LinkHostResolver links = new LinkHostResolver(
                 new HttpsOrigin(
