@@ -126,6 +126,9 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
 
     public void start() {
         host.control().execute(() -> {
+            if (link != null && link.isOpen()) {
+                world.fail("the program of " + name() + " runs twice");
+            }
             hasExited = false;
             link = address instanceof DomainJid domain
                     ? new ComponentLink(environment, domain, Component.SECRET, false, this)
@@ -214,6 +217,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     @Override
     public void bound(Iq answer) {
         if (answer.isError()) {
+            hasExited = true;
             link.close();
             environment.timers().after(RETRY_DELAY, this::start);
         }
@@ -278,10 +282,12 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         failed(new StreamFailure("connection-timeout", ""));
     }
 
+    /** A link that has yielded may fail while it finishes. Its program has ended by then, and must not start a second time. */
     @Override
     public void failed(StreamFailure failure) {
-        term = null;
-        if (!hasExited) {
+        if (!hasExited && !link.isOpen()) {
+            term = null;
+            hasExited = true;
             runInProgram(() -> environment.timers().after(RETRY_DELAY, this::start));
         }
     }
