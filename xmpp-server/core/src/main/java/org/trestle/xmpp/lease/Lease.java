@@ -138,6 +138,11 @@ public record Lease(
         return holder != null || !standbys.isEmpty();
     }
 
+    /** Returns whether the lease is in use, or has been so recently that its history is still kept. */
+    public boolean hasBeenInUse() {
+        return isInUse() || !history.isEmpty();
+    }
+
     /** Returns each waiting instance once, although it may ask several nodes. The holder's next stream is no standby. */
     public List<Instance> standbyInstances() {
         return standbys.stream()

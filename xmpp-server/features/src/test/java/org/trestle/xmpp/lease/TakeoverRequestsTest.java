@@ -132,6 +132,19 @@ final class TakeoverRequestsTest {
     }
 
     @Test
+    void aRequestThatHasWaitedForAVacantLeaseGetsItsError() throws Exception {
+        Peer alice = cluster.node(2).client("alice", "desk");
+        exit(bridge("first"), 0);
+        pass(1);
+        alice.send(Iq.of(Iq.Type.GET, null, BRIDGE, "waiting", QUERY));
+        cluster.settle();
+        Peer second = bridge("second");
+        assertEquals("waiting", nextIq(second).id());
+        exit(second, 1);
+        assertOnlyError(alice, BRIDGE, "waiting");
+    }
+
+    @Test
     void aComponentGetsNoErrorAfterAnAnswerOverItsOtherConnection() throws Exception {
         Peer sending = cluster.node(1).component("cb2");
         Peer receiving = cluster.node(2).component("cb2");

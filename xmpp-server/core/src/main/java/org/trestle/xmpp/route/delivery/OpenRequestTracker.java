@@ -136,13 +136,16 @@ public final class OpenRequestTracker {
                                 sender.priority());
     }
 
-    /** Returns the {@link OpenRequest#session}, or null if the recipient has no lease. */
+    /**
+     * Returns the {@link OpenRequest#session}, or null if the recipient has no lease. A vacant lease counts even without a standby,
+     * because the request may wait for the next holder.
+     */
     private @Nullable String responderOf(String address) {
-        if (leases.poolOf(address).values().stream().anyMatch(Lease::isInUse)) {
+        if (leases.poolOf(address).values().stream().anyMatch(Lease::hasBeenInUse)) {
             return ""; // The instance is known when it has confirmed the request.
         }
         Lease lease = leases.of(address);
-        if (!lease.isInUse()) {
+        if (!lease.hasBeenInUse()) {
             return null;
         }
         if (ConnectorLeases.isComponent(address)) {
@@ -218,8 +221,8 @@ public final class OpenRequestTracker {
 
     private boolean mayBeFromHolder(@Nullable Jid from) {
         return from != null
-                && (leases.hasLease(from.domain(), Lease::isInUse)
-                        || leases.of(from.toString()).isInUse()
+                && (leases.hasLease(from.domain(), Lease::hasBeenInUse)
+                        || leases.of(from.toString()).hasBeenInUse()
                         || isService.test(from.domain()));
     }
 
