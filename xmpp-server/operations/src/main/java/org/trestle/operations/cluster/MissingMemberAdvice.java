@@ -67,7 +67,7 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
         return new MissingMemberAdvice(
                 isFull ? ERROR : CONNECT_FAILURE,
                 "is unreachable" + (exit == null ? "" : ": " + exit),
-                isFull ? remedy : remedy + removal(member));
+                isFull ? remedy : remedy + removal(status, member));
     }
 
     /** Returns what the failed connections to a member show, or null if it may just be down or behind a firewall. */
@@ -85,7 +85,7 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                         "is unreachable: its name does not resolve",
                         "check the DNS record of " + host
                                 + " and this host's resolvers; in Kubernetes, check that its pod runs"
-                                + removal(member));
+                                + removal(status, member));
             case UNRESPONSIVE ->
                 new MissingMemberAdvice(
                         ERROR,
@@ -148,10 +148,15 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
                 + "; then start it, and use the command that \"xmpp cluster invite\" prints";
     }
 
-    private static String removal(ClusterStatus.Peer member) {
+    private static String removal(ClusterStatus status, ClusterStatus.Peer member) {
+        // A replacement at another address often has the name of the lost member.
+        boolean hasNamesake = status.peers().stream()
+                .anyMatch(
+                        peer -> peer.name().equals(member.name()) && !peer.id().equals(member.id()));
+        String argument = hasNamesake ? member.id().value() : member.name();
         Duration down = member.lastHeard();
         return down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0
-                ? "; only if it is permanently lost, run \"xmpp cluster remove " + member.name() + "\""
+                ? "; only if it is permanently lost, run \"xmpp cluster remove " + argument + "\""
                 : "";
     }
 

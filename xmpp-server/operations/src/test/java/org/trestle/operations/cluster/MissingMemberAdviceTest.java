@@ -18,15 +18,20 @@ import org.trestle.cluster.api.Placement;
 
 final class MissingMemberAdviceTest {
     private static ClusterStatus.Peer member(int number, @Nullable DialFailure failure) {
+        return member(number, "xmpp" + number, failure, Duration.ZERO);
+    }
+
+    private static ClusterStatus.Peer member(
+            int number, String name, @Nullable DialFailure failure, Duration lastHeard) {
         NodeAddress address = new NodeAddress("10.0.0." + number, 5290);
         return new ClusterStatus.Peer(
                 new NodeId("1f0000000000000" + number),
-                "xmpp" + number,
+                name,
                 address,
                 address,
                 true,
                 failure == null,
-                Duration.ZERO,
+                lastHeard,
                 false,
                 Placement.NONE,
                 null,
@@ -76,5 +81,16 @@ final class MissingMemberAdviceTest {
                 MissingMemberAdvice.of(status, peers.get(2), ending, "start").describe(peers.get(2));
         assertTrue(text.contains(expected), text);
         assertEquals(namesPort, text.contains("port 5290"), text);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"xmpp3, xmpp3", "xmpp1, 1f00000000000003"})
+    void aRemovalNamesTheIdIfAnotherMemberHasTheSameName(String name, String argument) {
+        ClusterStatus.Peer lost = member(3, name, DialFailure.UNREACHABLE, Duration.ofHours(1));
+        List<ClusterStatus.Peer> peers = List.of(member(1, null), member(2, null), lost);
+        ClusterStatus status =
+                new ClusterStatus(peers.get(0).id(), true, NodeRole.LEADER, 1, null, null, null, 1, peers);
+        String remedy = MissingMemberAdvice.of(status, lost, null, "start").remedy();
+        assertTrue(remedy.endsWith("\"xmpp cluster remove " + argument + "\""), remedy);
     }
 }
