@@ -186,16 +186,12 @@ final class SqliteDatabase implements AutoCloseable {
         return statement;
     }
 
-    /**
-     * Commits the transaction, flushes it to the disk, and empties the page cache. The cache would otherwise fill with
-     * written records that nobody reads, and that the operating system caches too.
-     */
+    /** Commits the transaction and flushes it to the disk. */
     void commit() throws SQLException {
         write(() -> {
             connection.commit();
             return 0;
         });
-        execute("PRAGMA shrink_memory");
     }
 
     /** Closes the file and discards the open transaction. */
