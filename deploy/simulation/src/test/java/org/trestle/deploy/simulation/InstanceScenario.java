@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.base.time.SystemTimers;
+import org.trestle.base.time.Timers;
 import org.trestle.deploy.simulation.cluster.Layout;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
@@ -308,7 +308,7 @@ final class InstanceScenario {
     private void switchTo(ConnectorHost host) {
         SimNode node = world.any(cluster.nodes());
         SimLoop worker = node.host().worker();
-        SystemTimers timers = new SystemTimers(worker);
+        Timers timers = node.clock().on(worker);
         worker.execute(() -> new ConnectorLeases(node.member(), timers)
                 .switchTo(workload.address(), host.name(), timers.now().plusSeconds(10)));
     }

@@ -360,6 +360,11 @@ public final class SimNode {
         return log;
     }
 
+    /** Returns the cluster time, which a step of this node's wall clock does not change. */
+    public ClusterClock clock() {
+        return timers;
+    }
+
     public SimulatedMember member() {
         return member;
     }
