@@ -444,19 +444,29 @@ final class PoolProtectionTest extends PoolFixture {
         assertEquals(List.of(), rooms.waiting());
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void theFirstJoinAfterAFailedHandoverFindsTheHomeThatHasReturned(boolean hasUnansweredJoin) throws Exception {
+    @Test
+    void theFirstJoinAfterAFailedHandoverFindsTheHomeThatHasReturned() throws Exception {
         setHandover();
         protect("1");
         leaveGap();
-        if (hasUnansweredJoin) {
-            first.answers = false;
-            join(user("cy"), "room");
-        }
         first.stop();
         pass(4);
         restart(first);
+
+        assertAnswer(ben, "sesame", "participant");
+    }
+
+    /** The home returns before the failed handover has dismissed the user who still waits for an answer. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aJoinThatTheHomeHasLeftUnansweredDoesNotKeepItsRoomClosed(int seconds) throws Exception {
+        setHandover();
+        protect("1");
+        leaveGap();
+        first.answers = false;
+        join(user("cy"), "room");
+        first.stop();
+        restart(first, seconds);
 
         assertAnswer(ben, "sesame", "participant");
     }
@@ -631,13 +641,17 @@ final class PoolProtectionTest extends PoolFixture {
         return instance;
     }
 
-    /** Starts an instance again with its storage. */
     private Instance restart(Instance stopped) throws Exception {
+        return restart(stopped, 4);
+    }
+
+    /** Starts an instance again with its storage, and lets some time pass. */
+    private Instance restart(Instance stopped, int seconds) throws Exception {
         Instance next = new Instance(stopped.name, 1);
         next.room = new FakeCallProgram(FakeCallProgram.Kind.STANDARD, call("room"), next.peer::send);
         next.room.config.putAll(stopped.room.config);
         next.room.affiliations.putAll(stopped.room.affiliations);
-        pass(4);
+        pass(seconds);
         return next;
     }
 
