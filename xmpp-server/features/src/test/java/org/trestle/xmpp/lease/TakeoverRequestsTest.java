@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -142,6 +144,23 @@ final class TakeoverRequestsTest {
         assertEquals("waiting", nextIq(second).id());
         exit(second, 1);
         assertOnlyError(alice, BRIDGE, "waiting");
+    }
+
+    @Test
+    void aRequestForASessionWhoseLinkBindsAgainGetsItsError() throws Exception {
+        Peer requester = meet.serviceAccount(2, "jvb");
+        Jid focus = meet.focus.jid;
+        cluster.settle();
+        cluster.kill(cluster.node(0));
+        InetSocketAddress peer = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+        var claim = new ConnectorLeases.Claim(focus.toString(), "next", meet.focus.leaseRequest, peer);
+        ConnectorLeases leases = new ConnectorLeases(cluster.node(1), cluster.timers);
+        assertEquals(ConnectorLeases.Verdict.GRANTED, TestCluster.await(leases.claim(claim, () -> false)));
+        cluster.settle();
+
+        requester.send(Iq.of(Iq.Type.GET, null, focus, "open", QUERY));
+
+        assertOnlyError(requester, focus, "open");
     }
 
     @Test

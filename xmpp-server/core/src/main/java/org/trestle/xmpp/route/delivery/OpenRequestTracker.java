@@ -152,7 +152,9 @@ public final class OpenRequestTracker {
             return lease.holder() == null ? "" : lease.holder().session();
         }
         Binding bound = leases.bindingOf(address);
-        return bound != null && (lease.isHeldBy(bound.session()) || lease.wasHeldBy(bound.session()))
+        // A link that binds again passes the lease to its new session, while the directory still lists the earlier one.
+        boolean isExclusive = lease.holder() != null && !lease.holder().isOverdue();
+        return bound != null && (isExclusive || lease.isHeldBy(bound.session()) || lease.wasHeldBy(bound.session()))
                 ? bound.session()
                 : null;
     }
