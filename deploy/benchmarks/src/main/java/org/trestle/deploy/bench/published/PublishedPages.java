@@ -82,7 +82,7 @@ final class PublishedPages {
     }
 
     String profile() throws IOException {
-        return withGeneratedText(PROFILE, ReleaseLimit.table());
+        return withGeneratedText(PROFILE, ReleaseLimit.table(all.keySet()));
     }
 
     String sizing() throws IOException {

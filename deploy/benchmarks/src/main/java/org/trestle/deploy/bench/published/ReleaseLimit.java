@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResultUnits;
@@ -108,10 +109,12 @@ enum ReleaseLimit {
         this.units = List.of(units);
     }
 
-    /** Returns the Markdown table of all limits. Each links to its figures on the result page. */
-    static String table() {
+    /** Returns the Markdown table of all limits. Those of the measured workloads link to the result page. */
+    static String table(Set<PublishedWorkload> measured) {
         return "| Measurement | At most |\n|---|---|\n"
-                + Stream.of(values()).map(ReleaseLimit::row).collect(Collectors.joining());
+                + Stream.of(values())
+                        .map(each -> each.row(measured.contains(each.workload)))
+                        .collect(Collectors.joining());
     }
 
     /** Returns the section of the result page that names each limit that the results do not keep. */
@@ -128,10 +131,10 @@ enum ReleaseLimit {
                 + (exceptions.isEmpty() ? ".\n" : ", except for these:\n\n" + exceptions);
     }
 
-    private String row() {
+    private String row(boolean isMeasured) {
         String section =
                 workload.title.toLowerCase(Locale.ROOT).replace(",", "").replace(' ', '-');
-        return "| [" + label + "](../bench/results.md#" + section + ") | "
+        return "| " + (isMeasured ? "[" + label + "](../bench/results.md#" + section + ")" : label) + " | "
                 + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + symbol + " |\n";
     }
 
