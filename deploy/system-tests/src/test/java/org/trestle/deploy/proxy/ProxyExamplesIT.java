@@ -135,7 +135,7 @@ final class ProxyExamplesIT {
     private static void checkHttp(ExampleProxy proxy, String source) throws IOException {
         try (RawClient client = https(proxy, source)) {
             assertEquals("401", request(proxy, client, "GET /metrics", "", ""));
-            assertEquals(source, client.await("(?<=your address, )[0-9.]+(?=,)"));
+            assertEquals(source, client.await("[0-9.]+(?=/32)"));
         }
         try (RawClient client = https(proxy, "127.0.0.1")) {
             assertEquals("401", request(proxy, client, "GET /metrics", "", ""));
