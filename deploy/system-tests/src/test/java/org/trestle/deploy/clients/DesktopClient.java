@@ -22,7 +22,7 @@ import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.ProcessCluster;
 
 /** Runs a desktop client on a virtual display. The test writes its account and reads its messages in the client's databases. */
-final class DesktopClient implements AutoCloseable {
+final class DesktopClient implements ReconnectingPeer, AutoCloseable {
     static final String PASSWORD = "a-desktop-password";
 
     private static final Pattern RESUMED = Pattern.compile("[<:]resumed ");
@@ -139,8 +139,15 @@ final class DesktopClient implements AutoCloseable {
         return DriverManager.getConnection("jdbc:sqlite:" + home.resolve(file));
     }
 
-    boolean hasResumed() {
-        return RESUMED.matcher(log()).find();
+    @Override
+    public String label() {
+        return program.name().charAt(0) + user().substring(1);
+    }
+
+    /** Counts only resumptions (XEP-0198), and not new logins. */
+    @Override
+    public long reconnections() {
+        return RESUMED.matcher(log()).results().count();
     }
 
     private String log() {

@@ -4,15 +4,21 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An edge on 127.0.0.4 that forwards clients to a cluster on the loopback interface. It has no TURN relay. */
+/** An edge that forwards clients to a cluster, by default on 127.0.0.4. It has no TURN relay. */
 public final class EdgeProcess implements AutoCloseable {
-    private static final String ADDRESS = "127.0.0.4";
+    /** The port to which the nodes connect if the edge has its own machine. */
+    public static final int TUNNEL_PORT = 5291;
+
+    private static final String LOOPBACK = "127.0.0.4";
 
     private final Path config;
-    private final int tunnelPort = Ports.free(2, List.of(ADDRESS));
+    private final List<String> wrapper;
+    private final String address;
+    private final int tunnelPort;
     private @Nullable Process process;
 
     /** Starts the edge of a distribution and adds it to the node's cluster. */
@@ -22,26 +28,46 @@ public final class EdgeProcess implements AutoCloseable {
 
     /** @param options additional lines for the configuration file */
     public EdgeProcess(Path distribution, NodeProcess node, String options) throws IOException, InterruptedException {
+        this(
+                distribution,
+                node,
+                List.of(),
+                LOOPBACK,
+                Ports.free(2, List.of(LOOPBACK)),
+                "trestle.edge.timeout = 30 s\n" + options);
+    }
+
+    /** Starts an edge with the default timeout on a machine of its own. */
+    public EdgeProcess(NodeProcess node, Namespaces network, int machine) throws IOException, InterruptedException {
+        this(NodeProcess.DISTRIBUTION, node, network.wrapper(machine), network.address(machine), TUNNEL_PORT, "");
+    }
+
+    private EdgeProcess(
+            Path distribution, NodeProcess node, List<String> wrapper, String address, int tunnelPort, String options)
+            throws IOException, InterruptedException {
+        this.wrapper = wrapper;
+        this.address = address;
+        this.tunnelPort = tunnelPort;
         config = node.directory().resolveSibling("edge.conf");
         Files.writeString(
                 config,
                 """
                 trestle {
-                  edge { data = "%s", inner = %s, outer = %s, tunnel = %d, client = %d, https = null, http = null, timeout = 30 s }
+                  edge { data = "%s", inner = %s, outer = %s, tunnel = %d, client = %d, https = null, http = null }
                   turn.enabled = false
                 }
                 """.formatted(
                                         config.resolveSibling("edge"),
-                                        ADDRESS,
-                                        ADDRESS,
+                                        address,
+                                        address,
                                         tunnelPort,
                                         clients().getPort())
                         + options);
-        String[] instructions = Shell.run(program(distribution), "edge", "init", "--config", config.toString())
-                .split("\\s+");
+        String[] instructions =
+                Shell.run(command(distribution, "init").toArray(String[]::new)).split("\\s+");
         start(distribution);
         try {
-            node.command("edge", "add", "edge1", ADDRESS + ":" + tunnelPort, instructions[instructions.length - 1]);
+            node.command("edge", "add", "edge1", address + ":" + tunnelPort, instructions[instructions.length - 1]);
         } catch (AssertionError refused) {
             close();
             throw refused;
@@ -49,7 +75,7 @@ public final class EdgeProcess implements AutoCloseable {
     }
 
     public InetSocketAddress clients() {
-        return new InetSocketAddress(ADDRESS, tunnelPort + 1);
+        return new InetSocketAddress(address, tunnelPort + 1);
     }
 
     /** Stops the edge with SIGTERM, and starts that of another distribution with the same data. */
@@ -63,8 +89,7 @@ public final class EdgeProcess implements AutoCloseable {
 
     private void start(Path distribution) throws IOException {
         Path log = config.resolveSibling("edge.log");
-        ProcessBuilder builder =
-                new ProcessBuilder(program(distribution), "edge", "run", "--config", config.toString());
+        ProcessBuilder builder = new ProcessBuilder(command(distribution, "run"));
         builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         Await.untilTrue(
@@ -81,8 +106,11 @@ public final class EdgeProcess implements AutoCloseable {
         }
     }
 
-    private static String program(Path distribution) {
-        return distribution.resolve("bin/trestle").toString();
+    private List<String> command(Path distribution, String verb) {
+        List<String> command = new ArrayList<>(wrapper);
+        command.addAll(
+                List.of(distribution.resolve("bin/trestle").toString(), "edge", verb, "--config", config.toString()));
+        return command;
     }
 
     @Override
