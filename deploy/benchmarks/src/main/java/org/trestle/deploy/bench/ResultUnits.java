@@ -23,6 +23,7 @@ public final class ResultUnits {
     public static final String STORM = "seconds until all are back";
     public static final String BRIDGE_PAUSE = "a bridge's pause in seconds";
     public static final String USER_PAUSE = "a user's pause in seconds";
+    public static final String GAJIM_PAUSE = "Gajim's pause in seconds";
     public static final String RELATIVE_CPU = "relative CPU time";
     public static final String LOST = "messages lost";
     public static final String REPEATED = "messages repeated";

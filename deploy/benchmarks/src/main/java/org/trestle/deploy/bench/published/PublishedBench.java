@@ -17,6 +17,7 @@ import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.paired.PairedControls;
 import org.trestle.deploy.bench.paired.ShippedBench;
+import org.trestle.deploy.bench.pause.ClientPauseBench;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
@@ -36,7 +37,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
-              --only LIST        workloads, separated by commas: pauses, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
+              --only LIST        workloads, separated by commas: pauses, clients, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, shipped, regressions and relay
               --also DIR         a further release for shipped
               --baseline-name N  the heading of its column (default its version)
@@ -171,6 +172,10 @@ public final class PublishedBench {
         }
         if (samples > 0) {
             options.addAll(0, List.of("--samples", Integer.toString(samples)));
+        }
+        if (workload == PublishedWorkload.CLIENTS) {
+            return ClientPauseBench.measure(
+                    distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
         }
         if (workload == PublishedWorkload.PAUSES) {
             return PauseBench.measure(distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));

@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.published;
 import java.util.Locale;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.paired.ShippedBench;
+import org.trestle.deploy.bench.pause.ClientPauseBench;
 import org.trestle.deploy.bench.pause.PauseBench;
 import org.trestle.deploy.bench.size.SizeBench;
 import org.trestle.deploy.bench.stress.NeighborBench;
@@ -11,6 +12,7 @@ import org.trestle.deploy.bench.stress.StressBench;
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
     PAUSES("Pauses", "--samples 3", PauseBench.CONDITIONS),
+    CLIENTS("Pauses of real clients", "--samples 3", ClientPauseBench.CONDITIONS),
     PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
     SHIPPED("The shipped options", "--warm-up 60 --seconds 8 --samples 5", ShippedBench.CONDITIONS),
     FAILOVER(

@@ -21,7 +21,7 @@ final class ReadmeFigures {
         return (pauses == null ? "" : pauses(pauses)) + new ReadmeComparison(all).text();
     }
 
-    private static String pauses(Results results) {
+    private String pauses(Results results) {
         String own = PublishedPages.trestle(results);
         StringBuilder table = new StringBuilder(
                 "| Fault | Bridge's pause | User's pause | Messages lost | Repeated |\n|---|---:|---:|---:|---:|\n");
@@ -38,6 +38,10 @@ final class ReadmeFigures {
                                 .orElse("failed"));
             }
             table.append(" |\n");
+        }
+        Results clients = all.get(PublishedWorkload.CLIENTS);
+        if (clients != null) {
+            table.append(new ReadmeClientPauses(clients).rows());
         }
         return table + results.fill("\nPauses are medians, and messages are totals, of {rounds} runs.\n\n");
     }

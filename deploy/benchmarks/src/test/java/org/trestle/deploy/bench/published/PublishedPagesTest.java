@@ -223,6 +223,32 @@ final class PublishedPagesTest {
     }
 
     @Test
+    void theReadmeShowsARealClientWithAndWithoutASetup(@TempDir Path checkout) throws IOException {
+        String results = """
+                workload|Power loss with only DNS records|Gajim's pause in seconds
+                sample|Trestle|190.4
+                workload|Crash behind HAProxy|Gajim's pause in seconds
+                sample|Trestle|1
+                workload|Power loss behind HAProxy|Gajim's pause in seconds
+                sample|Trestle|7
+                workload|Power loss behind HAProxy|messages lost
+                sample|Trestle|2
+                workload|Power loss behind an edge|Gajim's pause in seconds
+                sample|Trestle|6
+                workload|Power loss behind an edge|messages lost
+                sample|Trestle|1
+                workload|Power loss with floating addresses|Gajim's pause in seconds
+                sample|Trestle|9
+                """;
+        String readme = readmeWith(checkout, PublishedWorkload.CLIENTS, results);
+        assertTrue(readme.contains("with only DNS records | | 190 s | 0 | 0 |"), readme);
+        assertTrue(readme.contains("power-loss) | | 6–9 s | 3 | 0 |"), readme);
+
+        readme = readmeWith(checkout, PublishedWorkload.CLIENTS, results + "failed|Trestle|no resumption\n");
+        assertTrue(readme.contains("power-loss) | | failed |"), readme);
+    }
+
+    @Test
     void theResultPageHasTheTotalOfTheLosses(@TempDir Path checkout) throws IOException {
         String page = pagesWith(checkout, PublishedWorkload.PAUSES, """
                 server|Trestle
