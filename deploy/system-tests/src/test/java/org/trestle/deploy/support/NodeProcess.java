@@ -256,9 +256,10 @@ public final class NodeProcess {
             int host = ByteBuffer.wrap(InetAddress.getByName(address).getAddress())
                     .order(ByteOrder.nativeOrder())
                     .getInt();
+            String local = listensOnAllAddresses ? " 0+" : "%08X".formatted(host);
             // A listening socket has no remote address, and the state 0A.
             return IntStream.of(clientPort(), componentPort())
-                    .allMatch(port -> Pattern.compile("%08X:%04X 0+:0000 0A".formatted(host, port))
+                    .allMatch(port -> Pattern.compile("%s:%04X 0+:0000 0A".formatted(local, port))
                             .matcher(sockets)
                             .find());
         } catch (IOException ended) {

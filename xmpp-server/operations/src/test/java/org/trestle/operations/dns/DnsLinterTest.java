@@ -51,6 +51,21 @@ final class DnsLinterTest {
     }
 
     @Test
+    void aFloatingAddressReplacesOnlyTheAddressForClients() {
+        List<Node> nodes = List.of(
+                new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0))
+                        .withFloating("10.61.7.11", List.of()),
+                new Node("b", "b.example.com", 5222, null).withFloating("10.61.7.12", List.of()));
+        assertEquals(
+                List.of("a.example.com. 10.61.7.11", "turn-a.example.com. 10.61.7.1"),
+                ExpectedRecords.lines(new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443)).stream()
+                        .filter(line -> line.type().equals("A"))
+                        .map(line -> line.owner() + " " + line.data())
+                        .toList());
+        assertEquals("b.example.com", nodes.get(1).host(), "the name of a cluster address does not move");
+    }
+
+    @Test
     void theRecordsForASiteSendItsClientsToItsNodesFirst() {
         List<ExpectedRecords.Node> nodes = List.of(
                 new ExpectedRecords.Node("a", "a.example.com", 5222, null, false, null),

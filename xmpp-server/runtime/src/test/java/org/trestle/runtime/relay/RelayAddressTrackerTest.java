@@ -57,6 +57,7 @@ final class RelayAddressTrackerTest {
             192.0.2.5 | 192.0.2.5 |             | docker0 172.17.0.1/16; br0 fd00::1/64 tentative; eth0 192.0.2.5/24; default eth0 192.0.2.1 0
             192.0.2.5 | 192.0.2.5 | 2001:db8::5 | wg0 fd00::2/64 p2p; eth0 2001:db8::5/64; eth0 192.0.2.5/24
             2001:db8::5 |         | 2001:db8::5 | docker0 172.17.0.1/16; wg0 10.8.0.2/24 p2p; eth0 2001:db8::5/64; default eth0 fe80::1 0
+            192.0.2.5 | 192.0.2.5 |             | eth0:vip 192.0.2.99/32; eth0 2001:db8::99/128 deprecated; eth0 192.0.2.5/24
             127.0.0.1 | 127.0.0.1 |             | docker0 172.17.0.1/16
             """)
     void offersOnlyAddressesThatClientsReach(String offered, String ipv4, String ipv6, String description)
