@@ -33,7 +33,7 @@ final class ClientPauseMeasurement {
         int status = 1;
         try (FailoverSite site = new FailoverSite()) {
             site.start(kind(setup), directory);
-            parent.println("started");
+            parent.println(ClientPauseBench.STARTED);
             Results results = new ClientPauseMeasurement(site).run(setup, Integer.parseInt(arguments[2]));
             BenchmarkRunner.writeResults(directory, ClientPauseBench.RESULTS, results);
             status = 0;

@@ -2,6 +2,7 @@ package org.trestle.deploy.bench.pause;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,21 +18,28 @@ import org.trestle.runtime.shell.BuildInfo;
 
 /**
  * Measures the pauses of real clients on the machines of {@code DesktopClientsIT}. Each cluster has a process with its own namespaces.
- * They mostly wait for timers, so they run at the same time.
+ * They run one after another, because a start needs all cores. Only the long waits with DNS records overlap with the other clusters.
  */
 public final class ClientPauseBench {
     public static final String CONDITIONS =
             "Gajim {gajim}, Dino {dino} and a component with @xmpp/component that never pings are idle on one node, and have their default"
                     + " settings. A pause lasts from that node's fault until the client has resumed its session, or the component is"
                     + " connected again. The clients are sent messages meanwhile. Each cluster has its power losses, and then one crash."
-                    + " With only DNS records, each sample has its own cluster. The component takes part only in the setups that can"
-                    + " serve it. All clusters run at the same time, with the default timeouts and the shipped examples.";
+                    + " With only DNS records, each sample has its own cluster, which waits while the others are measured."
+                    + " The component takes part only in the setups that can serve it."
+                    + " The nodes have their default timeouts, and HAProxy and keepalived run the shipped examples.";
 
     /** The name of the result file that each process writes into its directory. */
     public static final String RESULTS = "clients";
 
+    /** The line that each process prints when its machines have started, just before the first fault. */
+    public static final String STARTED = "started";
+
     /** The facts that each process records. */
     public static final List<String> CLIENTS = List.of("gajim", "dino");
+
+    /** After this time, a cluster has recovered from a power loss, and is idle until its clients notice it. */
+    private static final long RECOVERY_MILLIS = 6_000;
 
     private static final String MAIN = "org.trestle.deploy.clients.ClientPauseMeasurement";
     private static final Path TESTS = Path.of("deploy/system-tests/target").toAbsolutePath();
@@ -61,11 +69,11 @@ public final class ClientPauseBench {
                     Path directory = Files.createDirectories(scratch.resolve(RESULTS + runs.size()));
                     Process run = start(distribution, directory, setup, samples / clusters);
                     runs.put(directory, run);
-                    // The process prints a line when its machines have started, which is the only costly part.
-                    if (run.getInputStream().read() < 0) {
-                        throw new IOException(
-                                "the machines for real clients did not start; they need root, and the programs"
-                                        + " that \"deploy/bench --install\" installs");
+                    awaitStart(run, setup);
+                    if (setup == ClientSetup.DNS) {
+                        ServerProcess.awaitExit(run, RECOVERY_MILLIS);
+                    } else {
+                        awaitEnd(run);
                     }
                 }
             }
@@ -75,14 +83,26 @@ public final class ClientPauseBench {
                     BuildInfo.read(distribution.resolve("lib")).version());
             all.note(Results.ROUNDS, samples);
             for (Map.Entry<Path, Process> run : runs.entrySet()) {
-                if (!ServerProcess.awaitExit(run.getValue(), TimeUnit.DAYS.toMillis(1))) {
-                    throw new IOException("the measurement of real clients did not end");
-                }
+                awaitEnd(run.getValue());
                 merge(BenchmarkRunner.read(run.getKey(), RESULTS), all);
             }
             return all;
         } finally {
             runs.values().forEach(Process::destroyForcibly);
+        }
+    }
+
+    /** Java prints its own warnings to the same stream. */
+    private static void awaitStart(Process run, ClientSetup setup) throws IOException {
+        if (run.inputReader(StandardCharsets.UTF_8).lines().noneMatch(STARTED::equals)) {
+            throw new IOException("the machines for \"" + setup.powerLossTitle()
+                    + "\" did not start; they need root, and the programs that \"deploy/bench --install\" installs");
+        }
+    }
+
+    private static void awaitEnd(Process run) throws IOException {
+        if (!ServerProcess.awaitExit(run, TimeUnit.DAYS.toMillis(1)) || run.exitValue() != 0) {
+            throw new IOException("a measurement of real clients ended without results; its error is printed above");
         }
     }
 
