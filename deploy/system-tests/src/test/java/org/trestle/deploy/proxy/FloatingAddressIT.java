@@ -333,8 +333,9 @@ final class FloatingAddressIT {
         }
     }
 
-    /** Returns the time of the power loss. The machine's remaining sockets cannot send, because it forgets their addresses. */
+    /** Returns the time of the power loss. */
     private long powerOff(int machine) throws Exception {
+        network.run(machine, "echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries");
         long now = System.nanoTime();
         network.setLinkUp(machine, false);
         keepalived.get(machine).close();
@@ -348,7 +349,12 @@ final class FloatingAddressIT {
         cluster.node(machine).start();
     }
 
+    /** Unlike a machine, a namespace keeps the sockets of a killed node for a while. They would occupy the endpoints of a probe. */
     private void powerOn(int machine) throws Exception {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "machine " + machine + " has forgotten its connections",
+                () -> output(machine, "ss", "-Htn", "sport = :5222").isBlank());
         boot(machine);
         cluster.awaitHealthy();
         keepalived.get(machine).awaitEligible();
