@@ -25,7 +25,7 @@ public final class ExampleKeepalived implements AutoCloseable {
         String name = "xmpp" + machine;
         String example = Files.readString(EXAMPLE);
         for (int each = 1; each <= 3; each++) {
-            example = example.replace("10.0.0.1" + each, address(network, each));
+            example = example.replace("10.0.0.3" + each, address(network, each));
         }
         Path config = Files.writeString(directory.resolve(name + "-keepalived.conf"), example);
         log = directory.resolve(name + "-keepalived.log");
