@@ -134,7 +134,8 @@ public final class Namespaces implements AutoCloseable {
     }
 
     private void build() throws IOException, InterruptedException {
-        Shell.run("ip", "link", "add", tag + "br", "type", "bridge");
+        // Otherwise the bridge has the lowest MAC address of its ports, and changes it when that port leaves.
+        Shell.run("ip", "link", "add", tag + "br", "address", "02:00:0a:db:%02x:fe".formatted(net), "type", "bridge");
         Shell.run("ip", "address", "add", address(254) + "/24", "dev", tag + "br");
         Shell.run("ip", "link", "set", tag + "br", "up");
         for (int node = 1; node <= 3; node++) {
