@@ -54,7 +54,7 @@ public final class Namespaces implements AutoCloseable {
 
     /** Cuts a node off behind its switch, or connects it again. Unlike with {@link #setLinkUp}, its interface keeps its carrier. */
     public void setForwarding(int node, boolean forwards) throws IOException, InterruptedException {
-        // Without this filter, an interface that has left the bridge would still deliver the node's packets to this host.
+        // Without this filter, an interface that has left the bridge would still deliver packets to this host.
         Shell.run("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/" + tag + "v" + node + "/rp_filter");
         List<String> master = forwards ? List.of("master", tag + "br") : List.of("nomaster");
         Shell.run(with(master, "ip", "link", "set", tag + "v" + node));
