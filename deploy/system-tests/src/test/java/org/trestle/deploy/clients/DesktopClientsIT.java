@@ -2,9 +2,11 @@ package org.trestle.deploy.clients;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -69,7 +71,9 @@ final class DesktopClientsIT {
         for (int i = 0; i < POWER_LOSSES; i++) {
             losses.add(survive(Fault.POWER_LOSS));
         }
-        Map<String, Duration> crash = survive(Fault.CRASH);
+        // Dino usually waits 10 s before it reconnects, but sometimes less, so the longer of two pauses counts.
+        Map<String, Duration> crash = new HashMap<>(survive(Fault.CRASH));
+        survive(Fault.CRASH).forEach((peer, pause) -> crash.merge(peer, pause, Comparators::max));
 
         for (Map<String, Duration> loss : losses) {
             loss.forEach((peer, pause) -> assertTrue(
