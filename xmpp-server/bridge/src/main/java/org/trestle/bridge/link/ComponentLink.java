@@ -196,10 +196,13 @@ public final class ComponentLink extends FailoverLink {
         }
     }
 
-    /** A standby has nothing to lose, so it also outlasts an outage of the cluster. */
+    /**
+     * An instance that is invited from the start waits for as long as a node answers. A standby has nothing to lose, so it also outlasts an
+     * outage of the cluster.
+     */
     @Override
     boolean isWaitingForLease() {
-        return newest == null && wasStandby();
+        return newest == null && (super.isWaitingForLease() || wasStandby());
     }
 
     /** Asks for the lease at once, because the listener's readiness has changed. */

@@ -178,6 +178,20 @@ final class ComponentLinkTest {
     }
 
     @Test
+    void anInvitedInstanceWaitsForAsLongAsANodeAnswers() {
+        link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
+        link.start();
+        a = accept("a", new StandbyAnswer(true, PingHabit.IGNORES).xml());
+        for (int tick = 0; tick < 40; tick++) {
+            a.send(new StandbyAnswer(true, PingHabit.IGNORES).xml());
+            nodes.pass(250);
+        }
+        assertEquals(List.of(), nodes.events);
+        nodes.pass(10_000);
+        assertEquals(List.of("failed: remote-connection-failed"), nodes.events);
+    }
+
+    @Test
     void aStandbyWaitsAndIsToldWhenItLosesTheLease() {
         link = new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
         link.start();
