@@ -423,11 +423,16 @@ public abstract class FailoverLink {
         requestAckIfNeeded();
         refreshNodes();
         Duration giveUpAfter = environment.giveUpAfter();
-        if (isOpen() && ((sending != null && !paused) || isWaitingForLease())) {
+        if (isServed() || (isOpen() && isWaitingForLease())) {
             usableNanos = now();
         } else if (giveUpAfter != null && now() - usableNanos > giveUpAfter.toNanos()) {
             giveUp(" for " + giveUpAfter.toSeconds() + " s");
         }
+    }
+
+    /** A finishing link counts as served if it has nothing left to send, and only waits to be released by {@link #holdOpen}. */
+    private boolean isServed() {
+        return sending != null && !paused && (isOpen() || output.isEmpty());
     }
 
     private void giveUp(String time) {

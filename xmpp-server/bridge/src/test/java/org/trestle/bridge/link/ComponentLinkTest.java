@@ -400,6 +400,36 @@ final class ComponentLinkTest {
     }
 
     @Test
+    void aLinkThatIsHeldOpenOutlastsAShortGiveUpTime() {
+        connect(Duration.ofSeconds(10), false);
+        link.holdOpen(true);
+        CompletableFuture<Void> closed = link.finish(false).toCompletableFuture();
+        nodes.pass((int) ConnectorProtocol.STOP_TIMEOUT.toMillis(), a, b);
+        assertFalse(closed.isDone());
+        link.holdOpen(false);
+        assertTrue(closed.isDone());
+        assertEquals(List.of(), nodes.events);
+    }
+
+    @Test
+    void aLinkThatIsHeldOpenGivesUpWhenNoNodeAnswers() {
+        connect(Duration.ofSeconds(10), false);
+        link.holdOpen(true);
+        link.finish(false);
+        nodes.pass(15_000);
+        assertEquals(List.of("failed: remote-connection-failed"), nodes.events);
+    }
+
+    @Test
+    void aFinishingLinkGivesUpWhenItsOutputIsNotAcknowledged() {
+        connect(Duration.ofSeconds(10), false);
+        send("one");
+        link.finish(false);
+        nodes.pass(11_000, a, b);
+        assertEquals(List.of("failed: remote-connection-failed"), nodes.events);
+    }
+
+    @Test
     void closingEndsBothStreamsGracefully() {
         connect();
         link.close();
