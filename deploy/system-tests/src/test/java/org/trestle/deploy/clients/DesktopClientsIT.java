@@ -29,6 +29,9 @@ final class DesktopClientsIT {
     /** How much longer than a crash a power loss may interrupt a peer, in a setup that closes a dead node's connections. */
     private static final Duration MAX_EXTRA_PAUSE = Duration.ofSeconds(6);
 
+    /** Dino waits this long after it has lost its connection, unless a timer from an earlier pause expires first. */
+    private static final Duration DINO_RECONNECT_DELAY = Duration.ofSeconds(10);
+
     private final FailoverSite site = new FailoverSite();
 
     @TempDir
@@ -71,9 +74,8 @@ final class DesktopClientsIT {
         for (int i = 0; i < POWER_LOSSES; i++) {
             losses.add(survive(Fault.POWER_LOSS));
         }
-        // Dino usually waits 10 s before it reconnects, but sometimes less, so the longer of two pauses counts.
         Map<String, Duration> crash = new HashMap<>(survive(Fault.CRASH));
-        survive(Fault.CRASH).forEach((peer, pause) -> crash.merge(peer, pause, Comparators::max));
+        crash.merge("Dino", DINO_RECONNECT_DELAY, Comparators::max);
 
         for (Map<String, Duration> loss : losses) {
             loss.forEach((peer, pause) -> assertTrue(

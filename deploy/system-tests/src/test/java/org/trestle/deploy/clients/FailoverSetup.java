@@ -172,7 +172,10 @@ abstract class FailoverSetup {
         }
     }
 
-    /** Each machine runs keepalived with the shipped example. The peers prefer the first machine's floating address. */
+    /**
+     * Each machine runs keepalived with the shipped example. The peers prefer the first machine's floating address. After a crash they try
+     * the next address, which the third node may have, so a crash must be the last fault.
+     */
     static final class FloatingAddresses extends FailoverSetup {
         private final Map<Integer, ExampleKeepalived> keepalived = new HashMap<>();
 
