@@ -6,6 +6,7 @@ import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ final class DesktopClientsIT {
 
     /** How much longer than a crash a power loss may interrupt a peer, in a setup that closes a dead node's connections. */
     private static final Duration MAX_EXTRA_PAUSE = Duration.ofSeconds(6);
+
+    /** How much later HAProxy notices a power loss if a health check is awaiting its answer at that moment. */
+    private static final Duration PENDING_CHECK_DELAY = Duration.ofSeconds(3);
 
     /** Dino waits this long after it has lost its connection, unless a timer from an earlier pause expires first. */
     private static final Duration DINO_RECONNECT_DELAY = Duration.ofSeconds(10);
@@ -53,23 +57,27 @@ final class DesktopClientsIT {
     @Test
     void behindHaproxyAPowerLossCostsLittleMoreThanACrash() throws Exception {
         site.start(FailoverSetup.Haproxy::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash();
+        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE.plus(PENDING_CHECK_DELAY));
     }
 
     @Test
     void behindAnEdgeAPowerLossCostsLittleMoreThanACrash() throws Exception {
         site.start(FailoverSetup.Edge::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash();
+        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE);
     }
 
     @Test
     void withFloatingAddressesAPowerLossCostsLittleMoreThanACrash() throws Exception {
         site.start(FailoverSetup.FloatingAddresses::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash();
+        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE);
     }
 
-    /** The first power loss hits the leader. */
-    private void assertPowerLossesCostLittleMoreThanACrash() throws Exception {
+    /**
+     * The first power loss hits the leader.
+     *
+     * @param worstExtraPause replaces {@link #MAX_EXTRA_PAUSE} for a peer's longest pause
+     */
+    private void assertPowerLossesCostLittleMoreThanACrash(Duration worstExtraPause) throws Exception {
         List<Map<String, Duration>> losses = new ArrayList<>();
         for (int i = 0; i < POWER_LOSSES; i++) {
             losses.add(survive(Fault.POWER_LOSS));
@@ -77,12 +85,16 @@ final class DesktopClientsIT {
         Map<String, Duration> crash = new HashMap<>(survive(Fault.CRASH));
         crash.merge("Dino", DINO_RECONNECT_DELAY, Comparators::max);
 
-        for (Map<String, Duration> loss : losses) {
-            loss.forEach((peer, pause) -> assertTrue(
-                    pause.minus(crash.get(peer)).compareTo(MAX_EXTRA_PAUSE) <= 0,
-                    () -> peer + " paused too long; after the power losses: " + losses + "; after the crash: "
-                            + crash));
-        }
+        crash.forEach((peer, crashPause) -> {
+            List<Duration> longestFirst = losses.stream()
+                    .map(loss -> loss.get(peer).minus(crashPause))
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+            assertTrue(
+                    longestFirst.get(0).compareTo(worstExtraPause) <= 0
+                            && longestFirst.get(1).compareTo(MAX_EXTRA_PAUSE) <= 0,
+                    () -> peer + " paused too long; after the power losses: " + losses + "; after the crash: " + crash);
+        });
     }
 
     private Map<String, Duration> survive(Fault fault) throws Exception {
