@@ -62,17 +62,20 @@ public interface Cluster {
     /** Every member keeps the endpoints of the others' connections, and answers which floating addresses it has. */
     int LEVEL_FLOATING_ADDRESSES = LEVEL_CONFIRMED_RECORDS;
 
+    /** The first feature level at which all members understand the frames and row encodings of release 1.7.0. */
+    int LEVEL_DIRECT_BRIDGES = 13;
+
     /** The feature level that this release supports. */
-    int CURRENT_LEVEL = LEVEL_CONFIRMED_RECORDS;
+    int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
 
     /**
      * The feature level of the previous release, which is the oldest one that forms a cluster with this one. A node serves
      * only at this level or a higher one.
      */
-    int OLDEST_LEVEL = LEVEL_CUSTODY;
+    int OLDEST_LEVEL = LEVEL_CONFIRMED_RECORDS;
 
     /** The version of the previous release, for operator messages. */
-    String PREVIOUS_RELEASE = "1.5.0";
+    String PREVIOUS_RELEASE = "1.6.0";
 
     NodeId self();
 

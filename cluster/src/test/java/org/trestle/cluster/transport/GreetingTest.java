@@ -147,7 +147,7 @@ final class GreetingTest {
         }
     }
 
-    /** The peers are of 0.1.0, of 1.3.0, of 1.4.0 at the levels 9 and 10, and of 1.5.0 at the levels 10 and 11. */
+    /** The peers are of 0.1.0, of 1.3.0, and of 1.4.0, 1.5.0 and 1.6.0 at the level before their own and at their own. */
     @ParameterizedTest
     @CsvSource({
         "1, 1, BELOW_OLDEST_LEVEL",
@@ -155,7 +155,9 @@ final class GreetingTest {
         "10, 2, BELOW_OLDEST_LEVEL",
         "10, 10, BELOW_OLDEST_LEVEL",
         "11, 10, BELOW_OLDEST_LEVEL",
-        "11, 11, OLDEST_LEVEL_REACHED"
+        "11, 11, BELOW_OLDEST_LEVEL",
+        "12, 11, BELOW_OLDEST_LEVEL",
+        "12, 12, OLDEST_LEVEL_REACHED"
     })
     void aProbeLearnsTheLevelOfAnEarlierRelease(int newest, int oldest, FeatureLevelProbe.Result expected)
             throws Exception {

@@ -74,7 +74,7 @@ final class SlowRecipientIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(names = {"V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0", "V1_5_0"})
+    @EnumSource(names = {"V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0", "V1_5_0", "V1_6_0"})
     void theSameHoldsForAReleasedConnector(ReleasedBuild release) throws Exception {
         run(release.distribution());
     }

@@ -27,9 +27,10 @@ public enum ReleasedBuild {
     V1_2_0("ccea2428"),
     V1_3_0("ecafed2a"),
     V1_4_0("1cc43c48"),
-    V1_5_0("97ecffbd");
+    V1_5_0("97ecffbd"),
+    V1_6_0("3ddceef5");
 
-    public static final ReleasedBuild LAST = V1_5_0;
+    public static final ReleasedBuild LAST = V1_6_0;
 
     private final String commit;
 

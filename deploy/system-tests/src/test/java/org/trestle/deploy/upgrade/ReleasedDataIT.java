@@ -177,14 +177,14 @@ final class ReleasedDataIT {
         hasTheSettingsOfLevelFour(nodes.get(2));
     }
 
-    /** The third member has never run 1.5.0, so the others stay at level 10. */
+    /** The third member has never run 1.6.0, so the others stay at level 11. */
     @Test
     @Tag("release")
-    void aRunningClusterAtFeatureLevelTenIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
-        unpackCluster("data-1cc43c48.tar.gz");
+    void aRunningClusterAtFeatureLevelElevenIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
+        unpackCluster("data-97ecffbd.tar.gz");
         List<NodeProcess> running = List.copyOf(nodes.subList(0, 2));
         NodeProcess first = running.get(0);
-        Path earlier = ReleasedBuild.V1_5_0.distribution();
+        Path earlier = ReleasedBuild.V1_6_0.distribution();
         running.forEach(node -> node.useDistribution(earlier));
         start(running);
 
@@ -197,7 +197,7 @@ final class ReleasedDataIT {
                 first.command("xmpp", "cluster", "invite").replaceAll("(?s).*?(xmpp cluster join \\S+ \\S+).*", "$1");
         String refusal = assertThrows(AssertionError.class, () -> newcomer.command(join.split(" ")))
                 .getMessage();
-        assertContains(refusal, "needs feature level 11");
+        assertContains(refusal, "needs feature level 12");
         assertContains(refusal, "this node runs stand-alone as before");
         assertOutputContains(first, "xmpp cluster status", "2 of 3 up");
         newcomer.kill();
@@ -207,7 +207,7 @@ final class ReleasedDataIT {
         first.useDistribution(NodeProcess.DISTRIBUTION);
         first.start();
         first.awaitLogged(
-                "needs feature level 11, but an earlier release runs below that level on node2", Await.TIMEOUT);
+                "needs feature level 12, but an earlier release runs below that level on node2", Await.TIMEOUT);
         first.kill();
         assertEquals(files, checksums(first));
 
@@ -215,7 +215,7 @@ final class ReleasedDataIT {
         running.get(1).useDistribution(NodeProcess.DISTRIBUTION);
         start(running);
         assertOutputContains(first, "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
-        hasTheSettingsOfLevelTen(first);
+        hasTheSettingsOfLevelEleven(first);
     }
 
     private static String checksums(NodeProcess node) throws Exception {

@@ -240,7 +240,7 @@ final class UpgradeIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_5_0")
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_6_0")
     void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes(ReleasedBuild release)
             throws Exception {
         if (release == ReleasedBuild.V0_1_0) {
@@ -252,7 +252,7 @@ final class UpgradeIT {
         cluster.node(1).stop();
         cluster.node(1).useDistribution(NodeProcess.DISTRIBUTION);
         cluster.node(1).start();
-        cluster.node(1).awaitLogged("a rolling upgrade to this release needs feature level 11", Await.TIMEOUT);
+        cluster.node(1).awaitLogged("a rolling upgrade to this release needs feature level 12", Await.TIMEOUT);
         cluster.node(1).kill();
         // The older majority still commits changes and delivers messages.
         cluster.leader();
@@ -271,7 +271,7 @@ final class UpgradeIT {
 
     @ParameterizedTest
     @Tag("extended")
-    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0"})
+    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0", "V1_5_0"})
     void theEdgeAndBridgeOfAnOlderReleaseWorkWithUpgradedNodes(ReleasedBuild release) throws Exception {
         Path earlier = release.distribution();
         form(earlier);
