@@ -58,7 +58,8 @@ final class ReleasedSurfaceTest {
                 "ccea2428",
                 "ecafed2a",
                 "1cc43c48",
-                "97ecffbd")) {
+                "97ecffbd",
+                "3ddceef5")) {
             try (InputStream file = Objects.requireNonNull(
                     ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-" + release + ".txt"))) {
                 List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)

@@ -161,7 +161,15 @@ final class ChartTest {
         String expectedPlain = render(plain);
         String expectedChanged = render(changed);
         for (String release : List.of(
-                "f69d8dc0", "69846306", "6b32529a", "a3c45704", "ccea2428", "ecafed2a", "1cc43c48", "97ecffbd")) {
+                "f69d8dc0",
+                "69846306",
+                "6b32529a",
+                "a3c45704",
+                "ccea2428",
+                "ecafed2a",
+                "1cc43c48",
+                "97ecffbd",
+                "3ddceef5")) {
             Path values = Path.of("system-tests/src/test/helm/released/values-" + release + ".yaml");
             Files.writeString(folder.resolve("chart/values.yaml"), Files.readString(values));
             assertEquals(expectedPlain, render(plain), release);

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jivesoftware.smack.XMPPException.XMPPErrorException;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.StanzaError;
@@ -57,7 +58,7 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 to 11 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 12 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
     private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
@@ -243,7 +244,7 @@ final class ReleasedDataIT {
         nodes.get(1).command("xmpp", "user", "del", "ivan@trestle.test");
         nodes.get(1).commandWithInput("another\n", "xmpp", "user", "add", "ivan@trestle.test", "--password-file", "-");
         assertContains(
-                backup(nodes.get(2), "rollback --restore-access all --force"),
+                backup(nodes.get(2), "rollback released.bak --restore-access all --force"),
                 "users: 1 replaced by another account of the same name (ivan@trestle.test), 2 changed back");
         new ReleasedStoreContent(directory, nodes.get(0)).assertCompleteOn(nodes.get(1), secret("bob@"));
     }
@@ -447,18 +448,32 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelEleven() throws Exception {
-        open("data-97ecffbd.tar.gz");
+        opensTheDataWithPools("97ecffbd", "83ca6ef56d6e", this::hasTheSettingsOfLevelEleven);
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelTwelve() throws Exception {
+        opensTheDataWithPools("3ddceef5", "3f65c32b6882", this::hasTheSettingsOfLevelTwelve);
+    }
+
+    private interface SettingsCheck {
+        void run(NodeProcess node) throws Exception;
+    }
+
+    private void opensTheDataWithPools(String release, String invitation, SettingsCheck hasTheSettings)
+            throws Exception {
+        open("data-" + release + ".tar.gz");
         ReleasedStoreContent content = new ReleasedStoreContent(directory, nodes.get(0));
         for (NodeProcess node : nodes) {
             content.assertCompleteOn(node, secret("bob@"));
-            hasTheSettingsOfLevelEleven(node);
+            hasTheSettings.run(node);
         }
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
-            assertOutputContains(nodes.get(0), "xmpp invite list", "83ca6ef56d6e", "newcomer@trestle.test");
+            assertOutputContains(nodes.get(0), "xmpp invite list", invitation, "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "97ecffbd");
+        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), release);
         for (String file : List.of("settings-1.2.conf", "export-1.2.conf", "settings-1.4.conf", "settings-1.5.conf")) {
             assertContains(settings("diff", file, "--json"), "\"differs\":false");
         }
@@ -471,12 +486,39 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelElevenIsRestored() throws Exception {
         NodeProcess node = restore("data-97ecffbd.tar.gz");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
         hasTheSettingsOfLevelEleven(node);
         prunesWhatTheReleasedRecordManages();
+    }
+
+    /** This is the first release whose backups have the rooms of pools. */
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelTwelveIsRestored() throws Exception {
+        NodeProcess node = restore("data-3ddceef5.tar.gz", "released-1.6.bak");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelTwelve(node);
+        prunesWhatTheReleasedRecordManages();
+        theRecordedRoomWaitsForItsHome(node);
+    }
+
+    /** A backup may lack a room's later changes, so its record must not create the room on another instance. */
+    private void theRecordedRoomWaitsForItsHome(NodeProcess node) throws Exception {
+        String room = "board@cb6.trestle.test";
+        try (ConnectorProcess connector = new ConnectorProcess(node, "second", "cb6");
+                RawClient alice = RawClient.tls(node, "127.0.0.1")) {
+            connector.start();
+            try (RawClient program = connectProgram(connector, "cb6")) {
+                alice.login("trestle.test", "alice", secret("alice@"));
+                alice.write("<presence to='" + room + "/alice'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
+
+                acceptRequestsUntil(program, stanza -> stanza.contains("type='unavailable'"));
+
+                assertContains(alice.await("(?s)<error.*?</error>"), "this room is protected");
+            }
+        }
     }
 
     /** The room's home does not run. The test plays a program that does not have the room, and accepts every request. */
@@ -489,7 +531,7 @@ final class ReleasedDataIT {
                 alice.login("trestle.test", "alice", secret("alice@"));
                 alice.write("<presence to='" + room + "/alice'><x xmlns='http://jabber.org/protocol/muc'/></presence>");
 
-                String before = acceptRequestsUntilStanzaTo(program, room + "/alice");
+                String before = acceptRequestsUntil(program, stanza -> stanza.contains("to='" + room + "/alice'"));
 
                 assertContains(before, "<value>sesame</value>");
                 assertTrue(before.matches("(?s).*<item(?=[^>]*'outcast')[^>]*'bob@trestle.test'.*"), before);
@@ -509,13 +551,13 @@ final class ReleasedDataIT {
         return program;
     }
 
-    /** Answers as a room service, and returns the stanzas that it has received before the first one for the address. */
-    private static String acceptRequestsUntilStanzaTo(RawClient program, String address) throws IOException {
+    /** Answers as a room service, and returns the stanzas that it has received before the first one that matches. */
+    private static String acceptRequestsUntil(RawClient program, Predicate<String> isLast) throws IOException {
         StringBuilder received = new StringBuilder();
         while (true) {
             String stanza = program.await("(?s)<(iq|presence)[^>]*?(/>|>.*?</\\1>)");
             String to = RawClient.attribute(stanza, "to");
-            if (to.equals(address)) {
+            if (isLast.test(stanza)) {
                 return received.toString();
             }
             received.append(stanza);
@@ -601,6 +643,16 @@ final class ReleasedDataIT {
         hasThePool(node, "cb6", "");
     }
 
+    private void hasTheSettingsOfLevelTwelve(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "WeZuFfQI40fMECKz3mQHKw", "jcNSCqzlfrYyuAmGAb1");
+        hasTheGuestAndCallSettings(node, "teSSU3ncC6F6s1Fax8I2Qw");
+        hasTheEntriesOfTheSettingsFile(node);
+        hasTheEntriesOfTheManagedFile(node);
+        assertOutputContains(node, "xmpp component list", "irc.test", "4A-B7", "rooms.sms.trestle.test", "2A-B7");
+        hasThePool(node, "cb7", "handover = true[^}]*");
+        hasThePool(node, "cb6", "");
+    }
+
     /** @param otherOptions a pattern for the options that precede {@code pool} in an export */
     private void hasThePool(NodeProcess node, String name, String otherOptions) throws IOException {
         assertOutputContains(
@@ -676,23 +728,27 @@ final class ReleasedDataIT {
     }
 
     private NodeProcess restore(String archive) throws Exception {
+        return restore(archive, "released.bak");
+    }
+
+    private NodeProcess restore(String archive, String file) throws Exception {
         unpack(archive);
         NodeProcess node =
                 new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of()).withCheapJava();
         nodes.add(node);
         node.start();
         node.awaitConsole();
-        backup(node, "restore");
+        backup(node, "restore " + file);
         return node;
     }
 
-    /** Runs a command with the released backup, in the directory where a rollback saves the previous state. */
+    /** Runs a command with a released backup, in the directory where a rollback saves the previous state. */
     private String backup(NodeProcess node, String command) throws Exception {
         Files.writeString(directory.resolve("passphrase"), "a long passphrase here\n");
         return Shell.run(
                 "sh",
                 "-c",
-                "cd \"$1\" && \"$2\" " + command + " released.bak --password-file passphrase --node \"$3\"",
+                "cd \"$1\" && \"$2\" " + command + " --password-file passphrase --node \"$3\"",
                 "sh",
                 directory.toString(),
                 NodeProcess.DISTRIBUTION.resolve("bin/backup").toString(),

@@ -17,7 +17,7 @@ import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.client.AccountReader;
 
 /**
- * The stored data that the released data directories of feature levels 5 to 11 and their backups have in common, as
+ * The stored data that the released data directories of feature levels 5 to 12 and their backups have in common, as
  * users and operators see it.
  */
 final class ReleasedStoreContent {
