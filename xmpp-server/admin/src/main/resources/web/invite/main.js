@@ -35,8 +35,11 @@ async function request(action, fields = {}) {
   const token = location.hash.match(/\w+/)?.[0] ?? '';
   const answer = await fetch(`/api/invite/${action}`, {method: 'POST', body: new URLSearchParams({token, ...fields})})
     .then((response) => response.json()).catch(() => null);
-  return answer?.success ? answer : {cause: hasText(`problem.${answer?.cause}`) ? answer.cause : 'connection'};
+  return answer?.success ? answer : {cause: answer?.cause ?? 'connection'};
 }
+
+/** @param {string} cause */
+const explain = (cause) => t(hasText(`problem.${cause}`) ? `problem.${cause}` : 'problem.connection');
 
 /**
  * @param {string} title
@@ -92,7 +95,7 @@ function passwordForm(link) {
     const typed = user.value.trim(), suffix = `@${link.domain}`;
     const name = typed.toLowerCase().endsWith(suffix) ? typed.slice(0, -suffix.length) : typed;
     const {jid, cause} = await request('accept', {username: link.jid ? '' : name, password: password.value});
-    if (cause) return t(`problem.${cause}`);
+    if (cause) return explain(cause);
     showPage(t(reset ? 'reset.done' : 'done'), card(t('address'), copyableText(jid), el('p', {}, t(reset ? 'reset.next' : 'done.next'))), !reset && apps());
     return undefined;
   });
@@ -101,5 +104,5 @@ function passwordForm(link) {
 addEventListener('hashchange', () => location.reload());
 
 const [answer] = await Promise.all([request('lookup'), loadTexts('/invite')]);
-if (answer.cause) showPage(t('failed'), el('p', {role: 'alert'}, t(`problem.${answer.cause}`)));
+if (answer.cause) showPage(t('failed'), el('p', {role: 'alert'}, explain(answer.cause)));
 else showLink(answer);
