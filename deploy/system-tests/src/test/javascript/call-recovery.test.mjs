@@ -213,7 +213,15 @@ test("the page gives up at once when its account is gone", async (t) => {
   guest.server.acceptsLogins = false;
   guest.server.kill("node1");
   await guest.silenceWithin(1_000);
-  assert.equal(guest.ended, "login");
+  assert.equal(guest.ended, "signed-out");
+});
+
+test("a page that was logged out does not log in again, although its password is valid", async (t) => {
+  const guest = await joinCall(t, LAN), { socket } = guest.server.session;
+  socket.reply('<error xmlns="http://etherx.jabber.org/streams"><policy-violation/><text>this device was logged out, the password was changed</text></error>');
+  socket.down(() => socket.close());
+  await guest.silenceWithin(10_000);
+  assert.deepEqual([guest.ended, guest.server.sockets.length], ["signed-out", 1]);
 });
 
 test("leaving during a recovery opens nothing more", async (t) => {

@@ -1,20 +1,28 @@
-// An operator at the admin console, for the steps in console.mjs.
+// An operator at the admin console, for the steps of the browser tests.
 import { LIMIT, visitor } from "./chromium.mjs";
 
 export const DESKTOP = { width: 1280, height: 800 }, PHONE = { width: 390, height: 780 };
 
 /**
- * Logs in and returns the page with shortcuts for its common elements.
+ * Opens a page in a new browser context.
  * @param problems receives script errors, and evidence that text was interpreted as markup
- * @param pictures the directory for screenshots, or undefined for none
  */
-export async function logIn({ browser, address, problems, pictures }, name, options = {}) {
+export async function newPage({ browser, problems }, options = {}) {
   const context = await visitor(browser, { viewport: DESKTOP, ...options });
   context.setDefaultTimeout(Number(process.env.STEP_TIMEOUT_MILLIS ?? LIMIT));
+  context.on("weberror", (failure) => problems.push(String(failure.error())));
+  context.on("console", (line) => line.text().includes("Content Security Policy") && problems.push(line.text()));
   const page = await context.newPage();
-  page.on("pageerror", (error) => problems.push(String(error)));
-  page.on("dialog", (dialog) => problems.push(`injected script ran: ${dialog.message()}`));
-  page.on("console", (line) => line.text().includes("Content Security Policy") && problems.push(line.text()));
+  page.on("dialog", (dialog) => dialog.type() === "beforeunload" || problems.push(`injected script ran: ${dialog.message()}`));
+  return page;
+}
+
+/**
+ * Logs in and returns the page with shortcuts for its common elements.
+ * @param setup has the directory for screenshots in `pictures`, or undefined for none
+ */
+export async function logIn(setup, name, options = {}) {
+  const { address, pictures } = setup, page = await newPage(setup, options);
   await page.goto(`${address}#/commands`);
   await page.locator("input[type=password]").fill(process.env.PASSWORD);
   await page.locator("input").first().fill(name);

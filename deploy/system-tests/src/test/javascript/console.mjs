@@ -1,11 +1,11 @@
 // Uses the management pages of one node, and prints one line for each step that passed. ConsolePagesIT prepares the node.
 // Usage: node console.mjs ADDRESS [DIRECTORY FOR SCREENSHOTS], with PASSWORD and FILES (a directory of keys) in the environment.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";
 import { inspect } from "./inspect.mjs";
+import { request, runSteps } from "./steps.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -13,12 +13,6 @@ const PATHS = ["users", "users/import", "users/groups", "users/links", "users/ac
   "rooms", "spam", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
-
-/** Asks the Java test to act or to verify something, and waits until it has. */
-async function request(action) {
-  console.log(action);
-  await once(process.stdin, "data");
-}
 
 const csv = (content, encoding = "utf8") => ({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(content, encoding) });
 const fileName = (path) => path.split("?")[0].replaceAll("/", "-");
@@ -544,21 +538,5 @@ async function languagesOnAPhone() {
   }
 }
 
-for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, spam, bridges, gateways, federation, relays, spaces, log,
-  lostConnection, certificates, liveCall, callHistory, endAccess, readOnlyAccount, languagesOnAPhone, accessibility, charts, edgesAndAcme]) {
-  try {
-    const start = Date.now();
-    await step();
-    console.log(`measured: ${step.name} took ${Date.now() - start} ms`);
-    assert.deepEqual(setup.problems.splice(0), []);
-    console.log(`OK ${step.name}`);
-  } catch (error) {
-    const shown = await page.evaluate(() => (document.querySelector("dialog") ?? document.body).innerText.slice(0, 1500));
-    console.log(`FAILED ${step.name}: ${error.stack}; ${setup.problems.join("; ")}; the page shows: ${shown}`.replace(/\s+/g, " "));
-    // Only a developer's run, which has a short timeout, continues after a failure.
-    if (!process.env.STEP_TIMEOUT_MILLIS) break;
-    await page.reload();
-  }
-}
-await setup.browser.close();
-process.stdin.destroy();
+await runSteps(setup, [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, spam, bridges, gateways, federation, relays, spaces, log,
+  lostConnection, certificates, liveCall, callHistory, endAccess, readOnlyAccount, languagesOnAPhone, accessibility, charts, edgesAndAcme]);

@@ -48,7 +48,7 @@ try {
   await page.getByText("You have no spaces yet").waitFor();
   await inspect(page, "empty");
   await page.goto(`${origin}/devices`);
-  await page.getByText("You are signed in as alice@").waitFor();
+  await page.getByText("This browser").waitFor();
   await inspect(page, "devices");
   await page.getByRole("link", { name: "Your spaces" }).click();
   await page.getByText("You have no spaces yet").waitFor();

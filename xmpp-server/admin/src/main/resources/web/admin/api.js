@@ -1,4 +1,5 @@
 // The client for the node's HTTP API, which runs console commands.
+import {prepareLogin} from '../shared/logout.js';
 
 /** A failed request. */
 export class ApiError extends Error {
@@ -20,6 +21,8 @@ const MAX_BASE64_BYTES = 1 << 20;
 const LOGIN = '/api/login';
 /** Marks requests from these pages. The header prevents CSRF and suppresses the browser's password dialog. */
 const CSRF_HEADER = {'x-trestle': '1'};
+/** The response header that tells apart the reasons for one status. */
+const REASON_HEADER = 'x-trestle-reason';
 /** @type {WeakMap<object, string[]>} */
 const notes = new WeakMap();
 
@@ -56,7 +59,7 @@ async function request(path, options = {}) {
     if (response.ok) throw new ApiError(String(parseError), 0); // The response was truncated.
     return {};
   });
-  if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: result.error}));
+  if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: response.headers.get(REASON_HEADER) ?? 'expired'}));
   if (result.success === false && result.error) throw new ApiError(result.error, response.status);
   // A check that finds a problem returns an error status with a normal result.
   if (!response.ok && Object.keys(result).length === 0) throw new ApiError(response.statusText || `HTTP ${response.status}`, response.status);
@@ -135,9 +138,10 @@ export async function currentUser() {
  * @param {string} user
  * @param {string} password
  */
-export const logIn = async (user, password) => rememberRole(await post(LOGIN, {user, password}));
-
-export const logOut = () => post('/api/logout', {});
+export async function logIn(user, password) {
+  prepareLogin();
+  return rememberRole(await post(LOGIN, {user, password}));
+}
 
 /** Fetches the relays and a short-lived credential for them. */
 export const fetchRelays = () => request('/api/relays');

@@ -12,7 +12,7 @@ const REFUSED = /** @type {Record<number, string>} */ ({
 /**
  * Shows the form, and calls `then` after a successful login.
  * @param {HTMLElement} page
- * @param {{ended: boolean, then: () => void}} options `ended` if a session has just expired
+ * @param {{ended?: string, then: () => void}} options `ended` is the server's keyword for why a session has just ended
  */
 export function showLogin(page, {ended, then}) {
   document.title = `${t('login')} · Trestle`;
@@ -36,6 +36,7 @@ export function showLogin(page, {ended, then}) {
     fill(errorMessage);
     try {
       const {note} = await logIn(name.value.trim(), password.value);
+      password.value = '';
       then();
       if (note) toast(t('login.here'));
     } catch (error) {
@@ -56,7 +57,7 @@ export function showLogin(page, {ended, then}) {
         el('form', {class: 'hang', onsubmit: submit},
           el('h1', {class: 'unseen'}, t('login')),
           ended && el('div', {class: 'notice rest', role: 'status'},
-            el('h2', {class: 'sign'}, t('login.ended')), el('p', {class: 'small'}, t('login.ended.why'))),
+            el('h2', {class: 'sign'}, t('login.ended')), el('p', {class: 'small'}, t(`login.ended.${ended}`))),
           el('div', {class: 'field'}, el('label', {for: 'name'}, t('login.name')), name,
             el('span', {class: 'hint', id: 'name-hint'}, t('login.name.hint'))),
           el('div', {class: 'field'}, el('label', {for: 'password'}, t('login.password')), password, errorMessage),

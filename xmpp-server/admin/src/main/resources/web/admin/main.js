@@ -1,9 +1,10 @@
 // The entry point of the administration page: login and routing by URL fragment.
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {showLogin} from './login.js';
-import {brand} from '../shared/components.js';
+import {brand, toast} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
-import {currentUser, logOut, query} from './api.js';
+import {logOut, onLogoutElsewhere} from '../shared/logout.js';
+import {currentUser, query} from './api.js';
 
 const top = byId('top');
 const page = byId('page');
@@ -73,11 +74,12 @@ function showLocation(node, domain) {
 const dashboard = () => import('./dashboard/dashboard.js');
 
 async function endSession() {
-  await logOut().catch(() => null);
-  requireLogin(false);
+  const confirmation = logOut('/api/logout');
+  requireLogin();
+  if (!await confirmation) toast(t('logout.unconfirmed'));
 }
 
-/** @param {boolean} ended whether a session has just expired */
+/** @param {string} [ended] why a session has just ended */
 function requireLogin(ended) {
   closeView();
   top.hidden = true;
@@ -142,13 +144,15 @@ async function route() {
 }
 
 addEventListener('hashchange', () => { if (!top.hidden) show(); });
-addEventListener('log-in-again', () => { if (!top.hidden) requireLogin(true); });
+addEventListener('log-in-again', (event) => { if (!top.hidden) requireLogin(/** @type {CustomEvent<string>} */ (event).detail); });
+addEventListener('pageshow', (event) => event.persisted && location.reload());
+onLogoutElsewhere(() => { if (!top.hidden) requireLogin('logged-out'); });
 
 const [person] = await Promise.all([currentUser().catch(() => null), loadTexts('/admin')]);
 if (person) {
   renderHeader();
   show();
 } else {
-  requireLogin(false);
+  requireLogin();
   afterPaint(dashboard);
 }

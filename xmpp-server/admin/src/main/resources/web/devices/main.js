@@ -1,11 +1,14 @@
-// The page at /devices, on which a user issues and revokes a password for each device. It also explains why a sign-in has failed.
-import {currentLogin, signOut} from '../guest/sign-in.js';
+// The page at /devices, on which a user logs devices out or, with single sign-on, issues and revokes a password for each. It also explains
+// why a sign-in has failed.
+import {currentLogin} from '../guest/sign-in.js';
 import {brand, copyableText, emptyState, toast} from '../shared/components.js';
 import {byId, el, fill} from '../shared/dom.js';
 import {field} from '../shared/form.js';
 import {formatDate, formatTime, hasText, loadTexts, t} from '../shared/i18n.js';
 import {loadSsoSession, ssoRequest, ssoUrl} from '../shared/sso.js';
 import {showDialog} from '../spaces/forms.js';
+import {loadPolicy, PageSession, signInForm} from '../spaces/session.js';
+import {loginList} from './logins.js';
 
 /**
  * @typedef {{id: string, name: string, created: string, browser: boolean, current: boolean}} DevicePassword
@@ -31,25 +34,32 @@ const explain = (failure) => t(`problem.${PROBLEMS[/** @type {{cause: number}} *
  */
 async function request(path, fields) {
   const {status, body} = await ssoRequest(path, fields);
+  if (status === 401) session.end(t('problem.signed-out'));
   if (status !== 200 && !(status === 404 && fields?.id)) throw new Error(body?.error, {cause: status});
   return body;
 }
 
 /** @param {string} [notice] */
 function showSignIn(notice) {
-  fill(page, header(), el('main', {class: 'narrow'}, el('h1', {}, t('title')),
-    el('p', {role: notice ? 'alert' : null}, notice ?? t(session.enabled ? 'sign-in.why' : 'failed.off')),
-    session.enabled && el('div', {class: 'actions'}, el('a', {class: 'button main', href: ssoUrl('/devices')}, t('sso')))));
+  fill(page, header(), el('main', {class: 'narrow'}, el('h1', {}, t('logins')), el('p', {role: notice ? 'alert' : null}, notice ?? t('sign-in.why')),
+    sso.enabled && el('a', {class: 'button', href: ssoUrl('/devices')}, t('sso')), signInForm(policy.domain, signIn)));
+  byId('user').focus();
 }
 
 /** @param {string} user */
-const accountHeader = (user) => header(el('a', {href: '/spaces'}, t('spaces')), el('bdi', {class: 'soft'}, user),
-  el('button', {id: 'sign-out', class: 'button little', type: 'button', onclick: async () => (await signOut(session) ? showSignIn() : toast(t('problem.server')))}, t('sign-out')));
+const accountHeader = (user) => header(el('a', {href: '/spaces'}, t('spaces')), el('bdi', {class: 'soft'}, user), session.signOutButton());
 
-/** @param {string} user has signed in with a password, which also works in chat apps */
-function showNotNeeded(user) {
-  fill(page, accountHeader(user), el('main', {class: 'narrow'}, el('h1', {}, t('title')), el('p', {}, t('not-needed', {user}))));
-}
+/**
+ * Shows the devices of an account with a password. Resolves to the text of a problem, if there is one.
+ * @param {import('../guest/sign-in.js').Login} login
+ */
+const signIn = (login) => session.start(login, [location.host], async (client) => {
+  const list = await loginList(client).catch(() => null), title = el('h1', {tabindex: '-1'}, t('logins'));
+  if (!list) return t('problem.connection');
+  fill(page, accountHeader(client.user), el('main', {}, el('div', {}, title, el('p', {class: 'soft'}, t('logins.why'))), list));
+  title.focus();
+  return undefined;
+});
 
 /** @param {string} reason */
 function showFailure(reason) {
@@ -124,10 +134,10 @@ async function showPasswords(user) {
 
 addEventListener('pageshow', (event) => event.persisted && location.reload());
 
-const [session] = await Promise.all([loadSsoSession(), loadTexts('/devices')]);
-document.title = `${t('title')} · Trestle`;
-const problem = query.get('problem'), login = currentLogin(session);
+const [policy, sso] = await Promise.all([loadPolicy(), loadSsoSession(), loadTexts('/spaces', '/devices')]);
+document.title = `${t('logins')} · Trestle`;
+const session = new PageSession(sso, showSignIn), problem = query.get('problem'), login = currentLogin(sso);
 if (problem) showFailure(problem);
-else if (session.user) await showPasswords(session.user).catch((failure) => showSignIn(explain(failure)));
-else if (login) showNotNeeded(login.user);
+else if (sso.user) await showPasswords(sso.user).catch((failure) => showSignIn(explain(failure)));
+else if (login) await signIn(login).then((notice) => notice && showSignIn(notice));
 else showSignIn();

@@ -1,6 +1,6 @@
 // Obtains admission to a call: over HTTP for a guest, and over XMPP for a user who signs in or a participant who rejoins.
+import {isRefusal} from './authentication.js';
 import {Client} from './client.js';
-import {isPermanent} from './connection-supervisor.js';
 import {XmppError, xml} from './xmpp.js';
 
 export const CALLS = 'urn:trestle:calls:0';
@@ -67,7 +67,7 @@ export async function admitUser(credentials, {user, password, others, token}) {
   await client.start().catch((failure) => {
     if (!(failure instanceof XmppError)) throw new JoinError('login');
     if (failure.condition === 'temporary-auth-failure') throw new JoinError('too-often');
-    throw new JoinError(!isPermanent(failure) ? 'service' : password ? 'sign-in' : 'signed-out');
+    throw new JoinError(!isRefusal(failure) ? 'service' : password ? 'sign-in' : 'signed-out');
   });
   try {
     return {client, admission: await requestTicket(client, credentials)};

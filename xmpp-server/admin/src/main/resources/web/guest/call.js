@@ -108,6 +108,7 @@ export class Call extends EventTarget {
     client.addEventListener('message', (event) => this.#message(elementOf(event)), {signal});
     client.addEventListener('iq', (event) => this.#request(elementOf(event)), {signal});
     client.addEventListener('ended', () => this.#end(new JoinError('login')), {signal});
+    client.addEventListener('logged-out', () => this.#end(new JoinError('signed-out')), {signal});
     client.addEventListener('disconnected', () => this.#connection(false), {signal});
     client.addEventListener('replaced', () => {
       this.#connected = true;

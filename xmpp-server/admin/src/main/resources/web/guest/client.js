@@ -1,5 +1,5 @@
 // An XMPP session that survives reconnects. It is resumed (XEP-0198) if possible, and otherwise started again.
-import {authenticate} from './authentication.js';
+import {authenticate, isRefusal} from './authentication.js';
 import {ConnectionSupervisor, isPermanent} from './connection-supervisor.js';
 import {RoundTrip} from './round-trip.js';
 import {openFirst} from './sockets.js';
@@ -9,10 +9,13 @@ const BIND = 'urn:ietf:params:xml:ns:xmpp-bind';
 const MANAGEMENT = 'urn:xmpp:sm:3';
 /** The resumption timeout in seconds. Other participants wait this long for a browser that has crashed. */
 const RESUMPTION_SECONDS = 30;
+/** The text of the stream error for a revoked login. Its condition, `policy-violation`, has other causes too. */
+const LOGGED_OUT = /^this device was logged out/;
 
 /**
  * Emits `presence`, `message` and `iq` with an element, `disconnected` when the connection is lost, `resumed` on resumption,
- * `replaced` when a new session replaces the old one, and `ended` when reconnecting has failed.
+ * `replaced` when a new session replaces the old one, `logged-out` when the server has ended the login, and `ended` when
+ * reconnecting has failed for another reason.
  */
 export class Client extends EventTarget {
   /** The path to the server, as the requests measure it. */
@@ -39,7 +42,7 @@ export class Client extends EventTarget {
    * @param {string[]} hosts with their ports, nearest first
    * @param {string} user a bare JID
    * @param {string} password
-   * @param {import('./authentication.js').LoginToken} [token] makes the client obtain a login token, or log in with it if there is no password
+   * @param {import('./authentication.js').LoginToken} [token] makes the client exchange the password for a login token, or log in with that token
    */
   constructor(hosts, user, password, token) {
     super();
@@ -56,7 +59,7 @@ export class Client extends EventTarget {
       open: (timeoutMillis) => this.#openNext(timeoutMillis),
       logIn: (connection) => this.#connect(connection),
       disconnect: () => this.#disconnect(),
-      giveUp: () => this.#emit('ended')});
+      giveUp: (failure) => this.#emit(isRefusal(failure) ? 'logged-out' : 'ended')});
   }
 
   /** Logs in to the first server that accepts the login. */
@@ -94,6 +97,7 @@ export class Client extends EventTarget {
     });
     try {
       await authenticate(stream, this);
+      if (this.token) this.password = ''; // With the password, the client could log in again after a revocation.
       const resumed = this.#resumptionId ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#resumptionId, h: this.#received})) : null;
       if (this.#supervisor.isClosed) throw new Error('the client was closed');
       this.#stream = stream;
@@ -191,16 +195,6 @@ export class Client extends EventTarget {
       : xml('iq', CLIENT, {type: 'result', id, to}));
   }
 
-  /** Asks a server to invalidate the login token. If none can be reached, the token expires. */
-  async revokeToken() {
-    const {user, token} = this;
-    const connection = token?.secret ? await this.#openNext(TIMEOUT_MILLIS).catch(() => null) : null;
-    if (!connection) return;
-    const stream = new Stream(connection.socket, () => undefined, () => undefined);
-    await authenticate(stream, {user, password: '', token}, true).catch(() => undefined);
-    stream.close();
-  }
-
   close() {
     this.#supervisor.close();
     this.#stream?.close();
@@ -214,6 +208,10 @@ export class Client extends EventTarget {
       if (element.localName === 'r') this.#stream?.send(xml('a', MANAGEMENT, {h: this.#received}));
       if (element.localName === 'a') this.#acknowledge(element);
       return;
+    }
+    if (element.localName === 'error' && LOGGED_OUT.test(element.textContent ?? '')) {
+      this.close();
+      return this.#emit('logged-out');
     }
     if (element.namespaceURI !== CLIENT) return;
     this.#received++;

@@ -45,7 +45,7 @@ const TRANSITIONS = /** @type {const} */ ({
  * @property {(timeoutMillis: number) => Promise<Connection>} open opens a socket to any server
  * @property {(connection: Connection) => Promise<void>} logIn resumes or starts the session, and calls `connected`
  * @property {() => void} disconnect abandons the connection
- * @property {() => void} giveUp
+ * @property {(failure?: unknown) => void} giveUp receives the refusal, if a server has sent one
  */
 
 export class ConnectionSupervisor {
@@ -158,14 +158,15 @@ export class ConnectionSupervisor {
     };
     /** @param {Connection | null} connection */
     const logIn = (connection) => (connection
-      ? this.#machine.when(this.#actions.logIn(connection), {done: () => undefined, failed: (error) => (isPermanent(error) ? this.#giveUp() : retry(attempts + 1))})
+      ? this.#machine.when(this.#actions.logIn(connection), {done: () => undefined, failed: (error) => (isPermanent(error) ? this.#giveUp(error) : retry(attempts + 1))})
       : retry(attempts + hostCount));
     if (replacement) logIn(replacement);
     else this.#open(logIn);
   }
 
-  #giveUp() {
+  /** @param {unknown} [failure] */
+  #giveUp(failure) {
     this.#machine.enter('closed');
-    this.#actions.giveUp();
+    this.#actions.giveUp(failure);
   }
 }

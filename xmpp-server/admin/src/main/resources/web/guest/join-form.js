@@ -3,7 +3,7 @@ import {pageHeader} from './branding.js';
 import {deviceSelectors, deviceButton, flipButton, Picture, problemOf} from './controls.js';
 import {meterMicrophone} from './level-meter.js';
 import {addressOf, currentLogin, signOut} from './sign-in.js';
-import {prefer} from './storage.js';
+import {prefer, typedCallId} from './storage.js';
 import {toast} from '../shared/components.js';
 import {el, fill, fillIfChanged} from '../shared/dom.js';
 import {t} from '../shared/i18n.js';
@@ -31,6 +31,7 @@ export function showJoinForm(page, own, policy, typed, {meeting, sso, hasLeft}, 
   const end = new AbortController(), {signal} = end;
   const id = el('input', {id: 'id', class: 'id', required: true, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false',
     value: typed.id, 'aria-describedby': 'id-hint'});
+  id.addEventListener('input', () => typedCallId.set(id.value));
   const name = el('input', {id: 'name', required: true, autocomplete: 'name', maxlength: '80', value: typed.name, 'aria-describedby': 'name-hint'});
   const passcode = el('input', {id: 'passcode', autocomplete: 'off', maxlength: '100', value: typed.passcode, 'aria-describedby': 'passcode-hint'});
   const user = el('input', {id: 'user', dir: 'ltr', autocomplete: 'username', autocapitalize: 'none', spellcheck: 'false', value: typed.user || currentLogin(sso)?.user,
@@ -51,10 +52,11 @@ export function showJoinForm(page, own, policy, typed, {meeting, sso, hasLeft}, 
   const idField = field(id, t('join.id'), t('join.id.hint')), passcodeField = field(passcode, t('join.passcode'), t('join.passcode.hint'));
   const passwordField = field(password, t('join.password'), ''), signedInAs = el('p', {});
   const session = el('div', {class: 'sso'}, signedInAs, el('button', {class: 'button little', type: 'button', onclick: async () => {
-    if (!await signOut(sso)) toast(t('join.moderate.failed'));
+    const confirmation = signOut(sso);
     user.value = '';
     showFields();
     user.focus();
+    if (!await confirmation) toast(t('join.sso.unconfirmed'));
   }}, t('join.sso.sign-out')));
   const singleSignOn = el('div', {class: 'sso'}, el('button', {class: 'button', type: 'button', onclick: () => {
     prefer({name: name.value.trim()});

@@ -1,9 +1,10 @@
 // The guest page at /join or /join/<call ID>. "?secret=" makes it a join link, and "?relay" forces all media through the relays.
 import {pageHeader, showBackground} from './branding.js';
 import {showJoinForm} from './join-form.js';
+import {trimPunctuation} from './links.js';
 import {LocalMedia} from './local-media.js';
-import {addressOf, currentLogin, forgetSignIn, keepSignIn, passwordLogin} from './sign-in.js';
-import {chatHistory, loadIntent, prefer, preferences, saveIntent, stay} from './storage.js';
+import {addressOf, currentLogin, forgetSignIn, keepSignIn, onSignOutElsewhere, passwordLogin, verifySignIn} from './sign-in.js';
+import {chatHistory, loadIntent, prefer, preferences, saveIntent, stay, typedCallId} from './storage.js';
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {copy} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
@@ -30,11 +31,16 @@ const ENDINGS = ['removed', 'refused', 'revoked', 'replaced', 'ended'];
 const NO_RETRY = ['call', 'link', 'sign-in', 'signed-out', 'name', 'browser', ...ENDINGS];
 
 const own = new LocalMedia(loadIntent());
-/** @type {JoinFormValues} */
-let formValues = {id: callIdOf(location.pathname), secret: query.get('secret') ?? '', name: preferences.get().name ?? '', passcode: '',
+const isReload = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'))[0]?.type === 'reload';
+if (!isReload) typedCallId.set('');
+/** Mail programs sometimes include the punctuation that follows a link. @type {JoinFormValues} */
+let formValues = {id: typedCallId.get() || trimPunctuation(callIdOf(location.pathname)), secret: trimPunctuation(query.get('secret') ?? ''),
+  name: preferences.get().name ?? '', passcode: '',
   signIn: query.has('user'), user: query.get('user') ?? '', password: ''};
 /** @type {import('./call.js').Call | null} */
 let call = null;
+/** Ends the present attempt to join, or the call, if a user has signed in for it. @type {(() => void) | null} */
+let endUsersCall = null;
 
 /** Loads the call modules, which are prefetched while the guest types. */
 const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js'), import('./tab-sound.js')]);
@@ -105,6 +111,10 @@ async function join(earlier) {
   own.setPhase('call');
   fill(page, el('main', {class: 'call'}, el('span', {}), el('div', {class: 'middle', role: 'status'},
     el('h1', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
+  const login = formValues.signIn ? userLogin() : null;
+  formValues.password = '';
+  let isSignedOut = false;
+  endUsersCall = () => { isSignedOut = true; };
   const modules = await loadCallModules().catch(() => null);
   if (!modules) return showFailure('service', '', () => location.reload());
   const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}, {TabSound}] = modules;
@@ -118,7 +128,7 @@ async function join(earlier) {
   const leave = (successor) => {
     view?.close();
     call?.leave(true, successor);
-    call = null;
+    call = endUsersCall = null;
     sound.release();
     forgetStay();
   };
@@ -134,20 +144,29 @@ async function join(earlier) {
       return showFailure(reason, '', () => join(earlier));
     }
     leave();
-    if (reason === 'signed-out' && userLogin().token?.secret) forgetSignIn();
+    if (reason === 'signed-out' && login && !isSignedOut) forgetSignIn(sso, login.user);
     // The earlier admission has ended, and the form leads to a new one.
     if (isReturning && reason !== 'removed') return showForm();
     if (caseNumber && REPORTED_CAUSES.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
-    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber, earlier ? () => showForm() : () => join());
+    const needsForm = earlier || (login && currentLogin(sso)?.user !== login.user);
+    showFailure(reason === 'call' && secret ? 'link' : reason, ENDINGS.includes(reason) ? '' : caseNumber, needsForm ? () => showForm() : () => join());
   };
   const admit = () => {
-    if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, ...(formValues.signIn && userLogin())});
-    if (!formValues.signIn) return admitGuest(credentials, (number) => { caseNumber = number; });
-    return admitUser(credentials, {...userLogin(), others: policy.others});
+    if (earlier) return admitUser({ticket: earlier.receipt}, {...earlier, ...login});
+    if (!login) return admitGuest(credentials, (number) => { caseNumber = number; });
+    return admitUser(credentials, {...login, others: policy.others});
   };
   try {
-    const {client, admission} = await admit();
+    const {client, admission} = await admit().finally(() => { if (login) login.password = ''; });
     await sound.claim(admission.call);
+    if (login && isSignedOut) {
+      client.close();
+      throw new JoinError('signed-out');
+    }
+    endUsersCall = login && (() => {
+      isSignedOut = true;
+      stop(new JoinError('signed-out'));
+    });
     const newCall = new Call(client, admission, {name, own, hand: earlier?.hand ?? false, policy: transportPolicy});
     call = newCall;
     if (earlier) newCall.chat.restore(chatHistory.get());
@@ -211,9 +230,16 @@ addEventListener('pageshow', ({persisted}) => {
   location.reload();
 });
 
-const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
-const interrupted = navigation?.type === 'reload' && stay.get()?.path === location.pathname ? stay.get() : null;
-const [policy, meeting, sso] = await Promise.all([loadPolicy(), lookUpMeeting(), loadSsoSession(), loadTexts('/guest')]);
+// People pass on the address of their call, which must not ask a guest for this user's password.
+if (query.has('user')) {
+  const address = new URL(location.href);
+  address.searchParams.delete('user');
+  history.replaceState(null, '', address);
+}
+
+const interrupted = isReload && stay.get()?.path === location.pathname ? stay.get() : null;
+const [policy, meeting, sso] = await Promise.all([loadPolicy(), lookUpMeeting(), loadSsoSession(), loadTexts('/guest'), interrupted || verifySignIn()]);
+onSignOutElsewhere(sso, () => (page.querySelector('.before .account:not([hidden])') ? showForm() : endUsersCall?.()));
 showBackground(policy);
 if (typeof RTCPeerConnection === 'undefined' || !isSecureContext) {
   showFailure('browser', '', () => undefined);

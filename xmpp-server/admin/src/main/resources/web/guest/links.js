@@ -7,7 +7,7 @@ const LINK = /\bhttps?:\/\/[^\s<>"“”«»\p{Cc}\p{Cf}\u3001-\u303f\uff01-\uff
  * Removes the punctuation that belongs to the sentence, but keeps a bracket that the link itself has opened.
  * @param {string} link
  */
-function trimPunctuation(link) {
+export function trimPunctuation(link) {
   let end = link.length, unopened = link.split(')').length - link.split('(').length;
   while (/[.,;:!?'’،؟\]]/.test(link[end - 1]) || (link[end - 1] === ')' && unopened-- > 0)) end--;
   return link.slice(0, end);

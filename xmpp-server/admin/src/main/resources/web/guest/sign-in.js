@@ -1,7 +1,7 @@
 // The sign-in that the pages for calls, spaces and devices share. A sign-in with a password leaves a login token (XEP-0484) in the
 // browser, and single sign-on leaves a cookie. The password is never stored.
 import {account, prefer, preferences} from './storage.js';
-import {ssoSignOut} from '../shared/sso.js';
+import {logOut, onLogoutElsewhere} from '../shared/logout.js';
 
 /** A sign-in with a password ends when no page has used it for this long, because the computer may be shared. */
 const IDLE_LIMIT_MILLIS = 12 * 3_600_000;
@@ -20,15 +20,20 @@ const IDLE_LIMIT_MILLIS = 12 * 3_600_000;
 function sharedToken(user, known) {
   const agent = preferences.get().agent ?? crypto.randomUUID();
   prefer({agent});
+  /** Whether the token has been stored. A token that has then left the storage must not be used, or stored again. */
+  let isShared = Boolean(known);
   return {
     agent,
     get secret() {
       const stored = account.get();
-      return known && stored?.user === user ? stored.secret : known;
+      if (!isShared) return known;
+      return stored?.user === user ? stored.secret : stored ? known : '';
     },
     set secret(secret) {
+      if (!secret || (isShared && !account.get())) return;
       known = secret;
-      if (secret) account.set({user, secret, usedAt: Date.now()});
+      account.set({user, secret, usedAt: Date.now()});
+      isShared = Boolean(account.get());
     },
   };
 }
@@ -38,7 +43,7 @@ function sharedToken(user, known) {
  * @param {string} typed
  * @param {string} domain the server's primary domain
  */
-export const addressOf = (typed, domain) => (typed.includes('@') ? typed : `${typed}@${domain}`).trim().toLowerCase();
+export const addressOf = (typed, domain) => (typed.includes('@') ? typed.trim() : `${typed.trim()}@${domain}`).toLowerCase();
 
 /**
  * Returns a login that becomes the browser's sign-in once it has succeeded.
@@ -56,7 +61,7 @@ export const passwordLogin = (user, password) => ({user, password, token: shared
 export function currentLogin(sso) {
   const stored = account.get();
   if (stored && Date.now() - stored.usedAt < IDLE_LIMIT_MILLIS) return {user: stored.user, password: '', token: sharedToken(stored.user, stored.secret)};
-  if (stored) forgetSignIn();
+  if (stored) account.set(null);
   return sso.user && sso.password ? {user: sso.user, password: sso.password} : null;
 }
 
@@ -66,22 +71,39 @@ export function keepSignIn() {
   if (stored) account.set({...stored, usedAt: Date.now()});
 }
 
-/** Drops a token that the server has refused. */
-export const forgetSignIn = () => account.set(null);
+/** Drops the stored token if the server refuses it, so that a page does not claim a sign-in that has ended. */
+export async function verifySignIn() {
+  const {user = '', token} = currentLogin({enabled: false}) ?? {};
+  // If the server cannot be asked, the page's next login shows the result.
+  if (token && !await import('./authentication.js').then(({tryToken}) => tryToken(user, token)).catch(() => true)) account.set(null);
+}
 
 /**
- * Signs out of all pages at once, and has the token invalidated. Resolves to false if the server has not confirmed the end of a
- * single sign-on session.
+ * Signs out of all pages and tabs. Resolves to whether the server has confirmed that.
  * @param {import('../shared/sso.js').SsoSession} sso loses its user
  */
-export async function signOut(sso) {
-  const stored = account.get(), {agent} = preferences.get();
-  forgetSignIn();
-  if (stored && agent) {
-    // If the server cannot be reached, the token expires there, and nobody has it any more.
-    import('./client.js').then(({Client}) => new Client([location.host], stored.user, '', {agent, secret: stored.secret}).revokeToken()).catch(() => undefined);
-  }
-  if (sso.user && !await ssoSignOut()) return false;
+export function signOut(sso) {
   sso.user = sso.password = undefined;
-  return true;
+  return logOut('/api/sso/sign-out');
 }
+
+/**
+ * Drops the sign-in of a user whose login the server has ended or refused.
+ * @param {import('../shared/sso.js').SsoSession} sso
+ * @param {string} user
+ */
+export function forgetSignIn(sso, user) {
+  if (account.get()?.user === user) account.set(null);
+  // The password of single sign-on outlasts the logout of one device.
+  if (sso.user === user) signOut(sso);
+}
+
+/**
+ * @param {import('../shared/sso.js').SsoSession} sso loses its user
+ * @param {() => void} listener called when another tab has signed out
+ */
+export const onSignOutElsewhere = (sso, listener) => onLogoutElsewhere(() => {
+  sso.user = sso.password = undefined;
+  account.set(null); // This tab may not have seen the other tab's write yet.
+  listener();
+});

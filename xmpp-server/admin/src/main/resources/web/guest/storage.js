@@ -53,6 +53,8 @@ export const stay = stored('sessionStorage', 'stay', /** @type {Stay | null} */ 
 export const chatHistory = stored('sessionStorage', 'chat', /** @type {import('./chat.js').ChatMessage[]} */ ([]));
 /** The user who has signed in with a password, with the secret of the login token. */
 export const account = stored('localStorage', 'account', /** @type {{user: string, secret: string, usedAt: number} | null} */ (null));
+/** The call ID in the form, which a reload would lose. */
+export const typedCallId = stored('sessionStorage', 'call-id', '');
 const switches = stored('sessionStorage', 'devices', {audio: true, video: true});
 
 /** @param {Preferences} changes */

@@ -20,13 +20,13 @@ export function pickLanguage(preferred) {
 }
 
 /**
- * Adds the texts of one directory, and sets the document's language and direction.
- * @param {string} directory the URL path that contains `texts`, such as `/guest`
+ * Adds the texts of these directories, of which the last has precedence, and sets the document's language and direction.
+ * @param {...string} directories the URL paths that contain `texts`, such as `/guest`
  */
-export async function loadTexts(directory) {
+export async function loadTexts(...directories) {
   language = pickLanguage(navigator.languages);
-  const [english, translated] = await Promise.all([load(directory, 'en'), language === 'en' ? {} : load(directory, language)]);
-  texts = {...texts, ...english, ...translated};
+  const loaded = await Promise.all(directories.flatMap((directory) => [...new Set(['en', language])].map((each) => load(directory, each))));
+  texts = Object.assign({}, texts, ...loaded);
   document.documentElement.lang = language;
   document.documentElement.dir = RIGHT_TO_LEFT.includes(language) ? 'rtl' : 'ltr';
 }

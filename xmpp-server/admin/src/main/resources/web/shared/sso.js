@@ -1,4 +1,5 @@
 // The browser's session at the OpenID provider, which all pages share.
+import {prepareLogin} from './logout.js';
 
 /**
  * @typedef {object} SsoSession
@@ -29,11 +30,11 @@ export async function loadSsoSession() {
   return status === 200 ? body : {enabled: false};
 }
 
-/** Resolves to whether the server has confirmed the end of the session. */
-export const ssoSignOut = async () => (await ssoRequest('sign-out', {})).status === 200;
-
 /**
- * Returns the URL that leads to the provider.
+ * Prepares a sign-in, and returns the URL that leads to the provider.
  * @param {string} destination the path and query of the page to show afterwards
  */
-export const ssoUrl = (destination) => `/sso/start?${new URLSearchParams({return: destination})}`;
+export function ssoUrl(destination) {
+  prepareLogin();
+  return `/sso/start?${new URLSearchParams({return: destination})}`;
+}

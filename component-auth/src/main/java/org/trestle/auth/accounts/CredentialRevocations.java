@@ -79,8 +79,12 @@ public final class CredentialRevocations {
 
     /** Returns whether the source has ended since the credential was issued. Check {@link #isRevoked} as well. */
     public boolean hasEnded(String jid, GrantSource source, LoginCredential credential) {
-        return credential.generation()
-                < RevocationRecord.decode(tables.get(TABLE, jid)).endOf(source);
+        return credential.generation() < endOf(jid, source);
+    }
+
+    /** Returns the generation that began when the source last ended, or 0. */
+    public long endOf(String jid, GrantSource source) {
+        return RevocationRecord.decode(tables.get(TABLE, jid)).endOf(source);
     }
 
     /** Returns whether the account has ever lost the role of an administrator. */

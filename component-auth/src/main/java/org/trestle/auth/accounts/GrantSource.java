@@ -7,7 +7,9 @@ package org.trestle.auth.accounts;
  */
 public enum GrantSource {
     PASSWORD("#password"),
-    ADMIN_ROLE("#administrator");
+    ADMIN_ROLE("#administrator"),
+    /** The read-only role in the web console, which single sign-on can grant. */
+    AUDIT_ROLE("#auditor");
 
     /** The entry among the devices of a {@link RevocationRecord}. No client installation has such a name. */
     final String key;

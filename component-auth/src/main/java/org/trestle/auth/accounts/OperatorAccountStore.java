@@ -70,9 +70,17 @@ public final class OperatorAccountStore implements Credentials {
     public CompletionStage<Void> setRole(String name, Operator.Role role) {
         return withExistingRow(
                 name,
-                row -> written(Change.of()
-                        .put(TABLE, row.key(), encode(role, decode(row).keys()), row.version())
-                        .build()));
+                row -> decode(row).role() == role
+                        ? CompletableFuture.completedFuture(null)
+                        : written(Change.of()
+                                .put(TABLE, row.key(), encode(role, decode(row).keys()), row.version())
+                                .build()));
+    }
+
+    /** Returns a number that changes with the role and the password of the account with this stored name. */
+    public long version(String name) {
+        Row row = tables.get(TABLE, name);
+        return row == null ? Change.ABSENT : row.version();
     }
 
     public CompletionStage<Void> del(String name) {

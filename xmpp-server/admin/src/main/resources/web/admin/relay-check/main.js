@@ -27,7 +27,7 @@ async function check() {
   try {
     config = await fetchRelays();
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) return showLogin(page, {ended: false, then: check});
+    if (error instanceof ApiError && error.status === 401) return showLogin(page, {then: check});
     return frame(el('h1', {class: 'headline stop'}, t('check.unknown')), el('p', {class: 'lead'}, /** @type {Error} */ (error).message), retryButton());
   }
   if (!('RTCPeerConnection' in globalThis)) return frame(el('h1', {class: 'headline stop'}, t('check.no-webrtc')), el('p', {class: 'lead'}, t('check.no-webrtc.lead')));

@@ -2,6 +2,7 @@ package org.trestle.feature.devices;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -51,11 +52,20 @@ public final class DevicesFeature implements Feature {
     }
 
     private static CompletionStage<AdHocStep> show(AccountDevices devices, FullJid requester) {
-        String[] lines = devices.list(requester.bareJid()).stream()
-                .map(device -> label(device, requester))
-                .toArray(String[]::new);
-        return AdHocStep.done(
-                DataForm.result(NAMESPACE, List.of(Field.of(Field.Kind.TEXT_MULTI, DEVICES, "Devices", lines))));
+        List<Device> all = devices.list(requester.bareJid());
+        String[] lines = all.stream().map(device -> label(device, requester)).toArray(String[]::new);
+        List<Field> fields = new ArrayList<>(List.of(Field.of(Field.Kind.TEXT_MULTI, DEVICES, "Devices", lines)));
+        all.forEach(device -> fields.add(details(device, requester)));
+        return AdHocStep.done(DataForm.result(NAMESPACE, fields));
+    }
+
+    /** Returns a hidden field with the state, the description and the time of the token, which the page /devices translates. */
+    private static Field details(Device device, FullJid requester) {
+        String state = device.resources().contains(requester.resource())
+                ? "current"
+                : device.resources().isEmpty() ? "offline" : "online";
+        List<String> values = List.of(state, device.description(), Objects.toString(device.tokenIssued(), ""));
+        return new Field("device:" + device.name(), Field.Kind.HIDDEN, null, false, values, List.of());
     }
 
     private static CompletionStage<AdHocStep> choose(AccountDevices devices, FullJid requester) {

@@ -3,12 +3,16 @@ package org.trestle.feature.oidc;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.admin.web.login.AdminPrincipal;
+import org.trestle.admin.web.login.BrowserKey;
 import org.trestle.admin.web.login.CsrfGuard;
 import org.trestle.admin.web.login.SingleSignOn;
+import org.trestle.auth.accounts.GrantSource;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.LoginCredential;
@@ -74,13 +78,34 @@ final class BrowserSessions implements SingleSignOn {
                                                 issued.password().id())
                                         .encode(),
                                 issued.secret(),
-                                Boolean.toString(request.peer().edge() == null))));
+                                Boolean.toString(request.peer().edge() == null),
+                                BrowserKey.digest(request))));
     }
 
     /** Returns the request's session, or null. */
     @Nullable
     Session find(HttpRequest request) {
         List<String> values = cookie.read(request);
+        return isLoggedOut(values, request) ? null : find(values);
+    }
+
+    /** The cookie of an earlier release names no key. */
+    private static boolean isLoggedOut(List<String> values, HttpRequest request) {
+        return !BrowserKey.digest(request).equals(values.size() > 4 ? values.get(4) : "");
+    }
+
+    /** Ends the session of a browser that has signed out while no node could be reached. A failure leaves that to the next call. */
+    CompletionStage<?> completeSignOut(HttpRequest request) {
+        List<String> values = cookie.read(request);
+        Session session = isLoggedOut(values, request) ? find(values) : null;
+        return session == null
+                ? CompletableFuture.completedFuture(null)
+                : accounts.devicePasswordStore()
+                        .revoke(session.jid(), session.passwordId())
+                        .exceptionally(uncommitted -> 0);
+    }
+
+    private @Nullable Session find(List<String> values) {
         OidcSettings configured = values.isEmpty() ? null : settings.get();
         if (configured == null) {
             return null;
@@ -98,7 +123,9 @@ final class BrowserSessions implements SingleSignOn {
         // The edges do not serve the console, so a cookie that has passed through one must not open it anywhere.
         boolean inside = Boolean.parseBoolean(values.get(3));
         Operator.Role role = accounts.isAdmin(jid) ? Operator.Role.ADMIN : grant.consoleRole(configured);
-        return new Session(jid, credential.devicePassword(), values.get(2), inside ? role : null);
+        boolean wasDemoted = Stream.of(GrantSource.ADMIN_ROLE, GrantSource.AUDIT_ROLE)
+                .anyMatch(source -> accounts.revocations().hasEnded(jid, source, credential));
+        return new Session(jid, credential.devicePassword(), values.get(2), inside && !wasDemoted ? role : null);
     }
 
     @Override
@@ -109,7 +136,8 @@ final class BrowserSessions implements SingleSignOn {
 
     @Override
     public CompletionStage<HttpRouteResponse> signOut(HttpRequest request, HttpRouteResponse response) {
-        Session session = find(request);
+        // The page has replaced the browser's key already.
+        Session session = find(cookie.read(request));
         if (session == null) {
             return HttpRoute.now(response);
         }

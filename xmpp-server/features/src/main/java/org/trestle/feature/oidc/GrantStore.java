@@ -56,11 +56,12 @@ final class GrantStore {
             throws ConsoleException {
         Grant before = find(jid);
         if (before != null
-                && before.access() == Access.ADMIN
-                && grant.access() != Access.ADMIN
+                && before.access().consoleRole() != null
+                && grant.access().compareTo(before.access()) < 0
                 && condition.test(before)) {
+            GrantSource role = before.access() == Access.ADMIN ? GrantSource.ADMIN_ROLE : GrantSource.AUDIT_ROLE;
             // This comes first, so that a failure between the two commits leaves no grant without its source.
-            Await.done(new CredentialRevocations(tables).end(jid, GrantSource.ADMIN_ROLE), Await.CHANGE_TIMEOUT);
+            Await.done(new CredentialRevocations(tables).end(jid, role), Await.CHANGE_TIMEOUT);
         }
         return Await.done(
                 links.commit(jid, () -> {

@@ -97,7 +97,7 @@ public final class SessionRoute implements JsonRoute {
         }
         Session session = sessions.find(request);
         if (request.path().equals(SESSION)) {
-            return HttpRoute.now(describe(session));
+            return sessions.completeSignOut(request).thenApply(done -> describe(session));
         }
         if (session == null) {
             return refuse(HttpResponseStatus.UNAUTHORIZED, "sign in at " + SignInRoute.START + " first");

@@ -272,9 +272,35 @@ final class SignInTest extends SignInFixture {
     }
 
     @Test
+    void aLostRoleReturnsOnlyWithANewSignIn() throws Exception {
+        for (String role : List.of("admins", "auditors")) {
+            person("s1", "alice", role);
+            signIn("s1");
+            Map<String, String> earlier = Map.copyOf(cookies);
+            cookies.clear();
+            person("s1", "alice", "staff");
+            signIn("s1");
+            person("s1", "alice", role);
+            signIn("s1");
+            assertNotNull(consoleRole());
+            cookies.putAll(earlier);
+            assertNull(consoleRole(), role);
+        }
+    }
+
+    @Test
+    void theNextPageCompletesASignOutThatReachedNoNode() throws Exception {
+        signIn("s1");
+        cookies.put("__Host-trestle-browser", "replaced-by-the-page");
+        send(api, request("GET", "/api/sso/session", Map.of(), ""));
+        assertEquals(List.of(), accounts.devicePasswordStore().list(ALICE));
+    }
+
+    @Test
     void aSessionEndsInEveryWay() throws Exception {
         List<Callable<?>> endings = List.of(
                 () -> send(api, request("POST", "/api/sso/sign-out", Map.of(), "")),
+                () -> cookies.put("__Host-trestle-browser", "replaced-by-the-page"),
                 () -> done(accounts.revocations().revoke(ALICE, null)),
                 () -> done(accounts.devicePasswordStore().revoke(ALICE, null)),
                 () -> done(accounts.enable(ALICE, false).thenCompose(disabled -> accounts.enable(ALICE, true))),

@@ -9,6 +9,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonResponses {
+    /** The header with a keyword for the web pages, where the field {@code code} does not say enough about a refusal. */
+    public static final String REASON_HEADER = "x-trestle-reason";
 
     private JsonResponses() {}
 

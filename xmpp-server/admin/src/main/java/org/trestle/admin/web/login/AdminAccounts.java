@@ -3,6 +3,7 @@ package org.trestle.admin.web.login;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.GrantSource;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.scram.Credentials;
@@ -32,6 +33,18 @@ public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, C
     String passwordVersion(String account) {
         long generation = account.indexOf('@') < 0 ? 0 : accounts.revocations().minGeneration(account);
         return generation == 0 ? keyVersion(account) : keyVersion(account) + " " + generation;
+    }
+
+    /** Returns a value that changes whenever the account loses its role, and that does not return with the role. */
+    String roleVersion(String account) {
+        return Long.toString(
+                account.indexOf('@') < 0
+                        ? operators.version(account)
+                        : accounts.revocations().endOf(account, GrantSource.ADMIN_ROLE));
+    }
+
+    boolean isDisabled(String account) {
+        return account.indexOf('@') >= 0 && accounts.revocations().isBarred(account);
     }
 
     private String keyVersion(String account) {

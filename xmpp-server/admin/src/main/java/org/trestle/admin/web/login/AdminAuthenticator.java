@@ -3,13 +3,13 @@ package org.trestle.admin.web.login;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.cookie.Cookie;
-import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -34,6 +34,7 @@ public final class AdminAuthenticator {
     private final LoginListener journal;
     private final HttpPasswordVerifier passwords;
     private final WebSessionStore sessions;
+    private final BooleanSupplier serving;
     private final SingleSignOn singleSignOn;
     private final ErrorFormat errors;
 
@@ -66,6 +67,7 @@ public final class AdminAuthenticator {
         this.passwords =
                 new HttpPasswordVerifier(with.mechanisms(), with.callers().operators(), with.domain(), with.journal());
         this.sessions = new WebSessionStore(with.tables(), with.serving(), with.clock());
+        this.serving = with.serving();
         this.errors = JsonResponses::error;
     }
 
@@ -74,6 +76,7 @@ public final class AdminAuthenticator {
         this.journal = original.journal;
         this.passwords = original.passwords;
         this.sessions = original.sessions;
+        this.serving = original.serving;
         this.singleSignOn = original.singleSignOn;
         this.errors = errors;
     }
@@ -118,11 +121,11 @@ public final class AdminAuthenticator {
             return caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(readOnlyError(caller));
         };
         if (authorization == null) {
-            AdminPrincipal byPassword = token == null ? null : loggedIn(token);
-            AdminPrincipal caller = byPassword == null ? signedIn : byPassword;
+            WebSessionStore.Session session = token == null ? null : sessions.find(token);
+            SessionEnd end = token == null || session == null ? SessionEnd.EXPIRED : endOf(session, token, request);
+            AdminPrincipal caller = session == null || end != null ? signedIn : callers.find(session.jid());
             return caller == null
-                    ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
-                            request, errors, "this session has expired; log in again"))
+                    ? refuseEnded(request, Objects.requireNonNullElse(end, SessionEnd.REMOVED))
                     : admitted.apply(caller);
         }
         String[] credentials = basic(authorization);
@@ -183,7 +186,8 @@ public final class AdminAuthenticator {
                         caller.name() + " is an API account and must send its password with each request"));
             }
             journal.admitted(request.client(), caller.name(), request.secure());
-            return sessions.begin(caller.name(), callers.passwordVersion(caller.name()))
+            SessionBinding binding = new SessionBinding(BrowserKey.digest(request), callers.roleVersion(caller.name()));
+            return sessions.begin(caller.name(), callers.passwordVersion(caller.name()), binding)
                     .thenApply(newSession -> JsonResponses.of(HttpResponseStatus.OK, json -> {
                                 writeCaller(caller, json);
                                 if (!newSession.replicated()) {
@@ -199,7 +203,7 @@ public final class AdminAuthenticator {
     }
 
     /** Writes the caller's name and role for the web page. */
-    static void writeCaller(AdminPrincipal caller, JsonGenerator json) throws IOException {
+    private static void writeCaller(AdminPrincipal caller, JsonGenerator json) throws IOException {
         json.writeBooleanField("success", true);
         json.writeStringField("user", caller.name());
         json.writeStringField("role", caller.role().label());
@@ -239,15 +243,48 @@ public final class AdminAuthenticator {
                 .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
     }
 
+    /** Returns why an unexpired session has ended, or null if it is valid. */
+    private @Nullable SessionEnd endOf(WebSessionStore.Session session, String token, HttpRequest request) {
+        String account = session.jid();
+        SessionBinding binding = SessionBinding.of(token);
+        if (isLoggedOut(token, request)) {
+            return SessionEnd.LOGGED_OUT;
+        }
+        if (callers.isDisabled(account)) {
+            return SessionEnd.DISABLED;
+        }
+        if (callers.find(account) == null) {
+            return SessionEnd.REMOVED;
+        }
+        if (!callers.passwordVersion(account).equals(session.password())) {
+            return SessionEnd.PASSWORD;
+        }
+        return binding.role().isEmpty() || binding.role().equals(callers.roleVersion(account)) ? null : SessionEnd.ROLE;
+    }
+
+    private static boolean isLoggedOut(String token, HttpRequest request) {
+        return !SessionBinding.of(token).browser().equals(BrowserKey.digest(request));
+    }
+
+    private CompletionStage<HttpRouteResponse> refuseEnded(HttpRequest request, SessionEnd end) {
+        return HttpRoute.now(HttpPasswordVerifier.unauthorized(request, errors, end.message())
+                .with(JsonResponses.REASON_HEADER, end.label()));
+    }
+
     /**
-     * Returns the session's owner, or null if the session has ended, the account has lost access or its password has
-     * changed.
+     * Describes the caller to a page that has just been opened. If its browser has logged out while no node could be reached,
+     * this completes that logout.
      */
-    private @Nullable AdminPrincipal loggedIn(String token) {
-        WebSessionStore.Session session = sessions.find(token);
-        return session == null || !callers.passwordVersion(session.jid()).equals(session.password())
-                ? null
-                : callers.find(session.jid());
+    CompletionStage<HttpRouteResponse> describeCaller(HttpRequest request) {
+        String token = token(request);
+        // After a failure, the session stays unusable for this browser, and the next page tries again.
+        CompletionStage<Void> ended = token != null && isLoggedOut(token, request) && serving.getAsBoolean()
+                ? sessions.end(token).exceptionally(uncommitted -> null)
+                : CompletableFuture.completedFuture(null);
+        return ended.thenCompose(done -> authorize(
+                request,
+                ConsoleCommand.Permission.LOOK,
+                caller -> HttpRoute.now(JsonResponses.of(HttpResponseStatus.OK, json -> writeCaller(caller, json)))));
     }
 
     private HttpRouteResponse crossSiteError() {
@@ -255,13 +292,7 @@ public final class AdminAuthenticator {
     }
 
     private static @Nullable String token(HttpRequest request) {
-        String name = name(request);
-        return request.headers().getAll(HttpHeaderNames.COOKIE).stream()
-                .flatMap(line -> ServerCookieDecoder.STRICT.decodeAll(line).stream())
-                .filter(cookie -> cookie.name().equals(name))
-                .map(Cookie::value)
-                .findFirst()
-                .orElse(null);
+        return BrowserKey.cookie(request, name(request));
     }
 
     private static String cookie(HttpRequest request, String token, Duration lifetime) {

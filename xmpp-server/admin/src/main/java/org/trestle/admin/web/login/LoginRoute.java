@@ -13,7 +13,6 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.runtime.console.ConsoleCommand;
 
 /** Serves {@code /api/login} and {@code /api/logout} for the web pages. */
 public final class LoginRoute implements JsonRoute {
@@ -49,11 +48,7 @@ public final class LoginRoute implements JsonRoute {
             return login ? logIn(request) : administrators.logOut(request);
         }
         if (login && request.method().equals("GET")) {
-            return administrators.authorize(
-                    request,
-                    ConsoleCommand.Permission.LOOK,
-                    caller -> HttpRoute.now(JsonResponses.of(
-                            HttpResponseStatus.OK, json -> AdminAuthenticator.writeCaller(caller, json))));
+            return administrators.describeCaller(request);
         }
         return HttpRoute.now(JsonResponses.wrongMethod(request.method(), login ? "GET, POST" : "POST"));
     }

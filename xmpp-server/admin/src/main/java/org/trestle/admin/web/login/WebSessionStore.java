@@ -77,15 +77,15 @@ final class WebSessionStore {
         this.clock = clock;
     }
 
-    CompletionStage<NewSession> begin(String jid, String password) {
+    CompletionStage<NewSession> begin(String jid, String password, SessionBinding binding) {
         Session session = new Session(jid, password, clock.instant().plus(LIFETIME));
         if (!serving.getAsBoolean()) {
-            return CompletableFuture.completedFuture(beginLocally(session));
+            return CompletableFuture.completedFuture(beginLocally(session, binding));
         }
-        String token = token();
+        String token = token(binding);
         return tables.commit(insertion(key(token), session))
                 .thenApply(done -> new NewSession(token, true))
-                .exceptionally(unwritten -> beginLocally(session));
+                .exceptionally(unwritten -> beginLocally(session, binding));
     }
 
     /** Returns a change that adds the new session and deletes expired and surplus sessions. */
@@ -124,8 +124,8 @@ final class WebSessionStore {
      * Creates a session that is stored only on this node. It always gets a new token, even after a failed attempt to
      * replicate the session, because a commit that timed out may still be applied later.
      */
-    private NewSession beginLocally(Session session) {
-        String token = token();
+    private NewSession beginLocally(Session session, SessionBinding binding) {
+        String token = token(binding);
         synchronized (localSessions) {
             Iterator<Session> oldest = localSessions.values().iterator();
             while (oldest.hasNext() && (isExpired(oldest.next()) || localSessions.size() >= MAX_SESSIONS)) {
@@ -188,10 +188,10 @@ final class WebSessionStore {
         }
     }
 
-    private String token() {
+    private String token(SessionBinding binding) {
         byte[] octets = new byte[TOKEN_BYTES];
         random.nextBytes(octets);
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(octets);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(octets) + binding.suffix();
     }
 
     /** Hashes a token, so that the timing of a lookup reveals nothing about valid tokens. */

@@ -12,7 +12,8 @@
  * <ul>
  * <li>{@code POST /api/login} takes {@code user} and {@code password} as a JSON object or a form. It returns 200,
  *     {@code {"success":true,"user":"admin@example.com","role":"admin"}} and an HttpOnly cookie. The session ends after
- *     12 hours, on {@code POST /api/logout}, when the password changes, or when the account is deleted or loses access.
+ *     12 hours, on {@code POST /api/logout}, when the {@link org.trestle.admin.web.login.BrowserKey} is replaced, when the
+ *     password or the role changes, or when the account is deleted or disabled.
  *     It is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
  * <li>{@code GET /api/login} returns the same object to a caller who is logged in, and 401 otherwise.
  * <li>Every request from a page has the header {@code X-Trestle: 1}. A modifying request without this header or a

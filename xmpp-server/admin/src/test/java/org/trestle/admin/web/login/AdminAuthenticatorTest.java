@@ -169,7 +169,7 @@ final class AdminAuthenticatorTest {
         String cookie = answer.headers().firstValue("set-cookie").orElseThrow();
         assertTrue(
                 cookie.matches(
-                        "__Host-trestle-\\d+=[\\w-]{43}; Path=/; Max-Age=43200; Secure; HttpOnly; SameSite=Strict"),
+                        "__Host-trestle-\\d+=[\\w-]{43}\\.\\.0; Path=/; Max-Age=43200; Secure; HttpOnly; SameSite=Strict"),
                 cookie);
         String[] shown = {"Cookie", "theme=dark; " + cookie.split(";")[0]};
         assertEquals("admin@example.com", listener.get("/private", shown).body());
@@ -208,6 +208,58 @@ final class AdminAuthenticatorTest {
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", fourth).statusCode());
+    }
+
+    private void assertEnded(String reason, String cookies) throws Exception {
+        HttpResponse<String> answer = listener.get("/private", "Cookie", cookies);
+        assertEquals(401, answer.statusCode());
+        assertEquals(reason, answer.headers().firstValue("x-trestle-reason").orElse(""));
+    }
+
+    private static void await(CompletionStage<?> change) throws Exception {
+        change.toCompletableFuture().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aBrowserLogsOutWithoutTheServerByReplacingItsKey() throws Exception {
+        String key = "; __Host-trestle-browser=";
+        String session =
+                cookieOf(listener.post("/api/login", "user=admin&password=secret", "Cookie", "a=b" + key + "first"));
+        assertEquals(
+                200, listener.get("/private", "Cookie", session + key + "first").statusCode());
+
+        assertEnded("logged-out", session + key + "second");
+        assertEnded("logged-out", session);
+        assertEnded("expired", session.substring(0, session.indexOf('.')));
+
+        assertEquals(
+                401,
+                listener.get("/api/login", "Cookie", session + key + "second").statusCode());
+        assertEquals(List.of(), adminAccounts.tables.rows(WebSessionStore.TABLE), "the next page completes the logout");
+    }
+
+    @Test
+    void aSessionDoesNotReturnWithTheRoleOrTheAccount() throws Exception {
+        String demoted = logIn();
+        await(adminAccounts.accounts.admin("admin@example.com", false));
+        assertEnded("removed", demoted);
+        await(adminAccounts.accounts.admin("admin@example.com", true));
+        assertEnded("role", demoted);
+
+        String disabled = logIn();
+        await(adminAccounts.accounts.enable("admin@example.com", false));
+        assertEnded("disabled", disabled);
+        await(adminAccounts.accounts.enable("admin@example.com", true));
+        assertEnded("password", disabled);
+
+        adminAccounts.operator("ops", Operator.Role.ADMIN);
+        String operator = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
+        await(adminAccounts.operators.setRole("ops", Operator.Role.ADMIN));
+        assertEquals(200, listener.get("/private", "Cookie", operator).statusCode());
+        for (Operator.Role role : List.of(Operator.Role.API, Operator.Role.ADMIN)) {
+            await(adminAccounts.operators.setRole("ops", role));
+            assertEnded("role", operator);
+        }
     }
 
     @Test

@@ -22,7 +22,7 @@ final class WebSessionStoreTest {
 
     private String begin(String jid) throws Exception {
         now = now.plusMillis(1);
-        return one.begin(jid, "1")
+        return one.begin(jid, "1", SessionBinding.NONE)
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS)
                 .token();

@@ -157,6 +157,9 @@ final class PageRouteTest {
             // These pages add their texts to those of all admin pages, and must not replace any.
             texts("admin", "en").forEach((key, text) -> assertEquals(null, english.put(key, text), key));
         }
+        if (audience.equals("devices")) {
+            english.putAll(texts("spaces", "en"));
+        }
         Set<String> missing = new TreeSet<>();
         for (Path script : scripts(audience, "shared")) {
             if (audience.equals("admin") && script.startsWith(FILES.resolve("admin/manage"))) {
