@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.auth.fast.HashedTokenMechanism;
@@ -47,6 +49,7 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 import org.trestle.server.WebhookReceiver;
+import org.trestle.xmpp.component.SecretUse;
 
 /**
  * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.
@@ -195,6 +198,12 @@ final class DialoguesTest {
                         TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.NO_QUORUM, FakeNode.SECOND, true);
             case "this node alone in the east" -> TestClusterStatuses.label(node, "east", "west", "west");
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
+            case "a program and a standby have the old secret of cb1" -> {
+                String old = Secret.of("ABCDEFGHIJKLMNOPAb1").fingerprint();
+                byte[] uses = SecretUse.encode(List.of(
+                        new SecretUse(old, "192.0.2.1", "", true), new SecretUse(old, "192.0.2.2", "media2", false)));
+                node.cluster().rpc().register(SecretUse.SUBJECT, name -> CompletableFuture.completedFuture(uses));
+            }
             case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
             case "the pool cb1 has persistent rooms on media2" -> new FakePool(node.cluster()).addEmptyRooms("media2");

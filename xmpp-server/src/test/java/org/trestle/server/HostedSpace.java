@@ -56,7 +56,7 @@ final class HostedSpace implements AutoCloseable {
                         MeetingSpaceField.SECRET, "link-secret",
                         MeetingSpaceField.OWNER_JID, "owner@" + TestCluster.DOMAIN),
                 MeetingSpaceStore.Generate.NOTHING));
-        bridge = new Bridge("cb1");
+        bridge = new Bridge("cb1", "secret-of-cb1");
         heartbeat();
     }
 
@@ -72,9 +72,13 @@ final class HostedSpace implements AutoCloseable {
 
     /** Kills the bridge, and starts one with this name. */
     void replaceBridge(String name) throws Exception {
+        replaceBridge(name, "secret-of-" + name);
+    }
+
+    void replaceBridge(String name, String secret) throws Exception {
         bridge.peer.closeStream();
         cluster.settle();
-        bridge = new Bridge(name);
+        bridge = new Bridge(name, secret);
         heartbeat();
     }
 
@@ -272,9 +276,9 @@ final class HostedSpace implements AutoCloseable {
         private final CallStanzaHandler handler;
         private final Map<String, CompletableFuture<Iq>> requests = new HashMap<>();
 
-        Bridge(String name) throws Exception {
-            peer = node.component(name);
-            registry = new CallRegistry(this, "secret-of-" + name, new MeshBackend(), cluster.timers::nanos);
+        Bridge(String name, String secret) throws Exception {
+            peer = Peer.attach(node, cluster.loop(), DomainJid.of(name + "." + TestCluster.DOMAIN), secret);
+            registry = new CallRegistry(this, secret, new MeshBackend(), cluster.timers::nanos);
             handler = new CallStanzaHandler(registry);
         }
 

@@ -46,9 +46,20 @@ public interface CallBridges {
     CompletionStage<CallBridge> addSecret(String name, Secret secret);
 
     /**
-     * Sets a call bridge's secret, and creates the call bridge if necessary. A connected call bridge must reconnect.
+     * Makes this the only secret of a call bridge, and creates the call bridge if necessary. Connections that have used
+     * another secret are closed.
      */
     CompletionStage<CallBridge> replaceSecret(String name, Secret secret);
+
+    /** Returns the secrets of the call bridge or gateway with this name, or null if there is none. */
+    @Nullable
+    ComponentSecrets secretsOf(String name);
+
+    /**
+     * Changes the secrets of a call bridge or gateway. Fails unless they still equal {@code expected}. Only a cluster with
+     * the feature level of rotations may store an old secret.
+     */
+    CompletionStage<Void> changeSecrets(String name, ComponentSecrets expected, ComponentSecrets next);
 
     /** Deletes a call bridge. Fails if it does not exist. */
     CompletionStage<Void> del(String name);
@@ -82,10 +93,10 @@ public interface CallBridges {
     CallBridge find(String name);
 
     /**
-     * Passes the name of each call bridge that was deleted or got a new secret to the listener, so that its connections
+     * Reports each call bridge that was deleted or has lost a secret to the listener, so that its connections
      * can be closed. The listener runs on the apply thread and must not block.
      */
-    ListenerRegistration onRevoked(Consumer<String> listener);
+    ListenerRegistration onRevoked(Consumer<SecretRevocation> listener);
 
     /** Runs the listener after a call bridge or gateway was added. It runs on the apply thread and must not block. */
     ListenerRegistration onAdded(Runnable listener);

@@ -12,19 +12,28 @@ import java.util.Set;
  * @param name a label or a full address, in lower case
  * @param federated whether users of other servers may reach it
  */
-public record Gateway(String name, Secret secret, Set<GatewayPrivilege> privileges, boolean federated) {
+public record Gateway(String name, ComponentSecrets secrets, Set<GatewayPrivilege> privileges, boolean federated) {
     public Gateway {
         privileges = Set.copyOf(privileges);
     }
 
     /** Returns a gateway that has no privileges and is closed to other servers. */
-    public static Gateway of(String name, Secret secret) {
-        return new Gateway(name, secret, Set.of(), false);
+    public static Gateway of(String name, ComponentSecrets secrets) {
+        return new Gateway(name, secrets, Set.of(), false);
+    }
+
+    /** Returns the current secret. */
+    public Secret secret() {
+        return secrets.current();
+    }
+
+    public Gateway withSecrets(ComponentSecrets next) {
+        return new Gateway(name, next, privileges, federated);
     }
 
     /** Returns a short fingerprint of the secret for visual comparison. */
     public String fingerprint() {
-        return SecretFingerprint.of(secret);
+        return secret().fingerprint();
     }
 
     public boolean has(GatewayPrivilege privilege) {
@@ -44,10 +53,10 @@ public record Gateway(String name, Secret secret, Set<GatewayPrivilege> privileg
         } else {
             next.removeAll(changed);
         }
-        return new Gateway(name, secret, next, federated);
+        return new Gateway(name, secrets, next, federated);
     }
 
     public Gateway withFederation(boolean on) {
-        return new Gateway(name, secret, privileges, on);
+        return new Gateway(name, secrets, privileges, on);
     }
 }

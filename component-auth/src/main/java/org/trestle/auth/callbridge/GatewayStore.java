@@ -3,6 +3,7 @@ package org.trestle.auth.callbridge;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -97,7 +98,7 @@ public final class GatewayStore {
         if (!tables.hasFewerRows(TABLE, MAX_GATEWAYS)) {
             return full();
         }
-        Gateway gateway = Gateway.of(key, secret);
+        Gateway gateway = Gateway.of(key, ComponentSecrets.of(secret));
         Change.Builder change = Change.of()
                 .put(TABLE, key, encode(gateway), Change.ABSENT)
                 .delete(ReplicatedCallBridgeStore.TABLE, key, Change.ABSENT);
@@ -124,8 +125,8 @@ public final class GatewayStore {
     public CompletionStage<Gateway> convertFromCallBridge(String name) {
         String key = name.toLowerCase(Locale.ROOT);
         Row row = tables.get(ReplicatedCallBridgeStore.TABLE, key);
-        Secret secret = row == null ? null : ReplicatedCallBridgeStore.secret(row);
-        if (row == null || secret == null) {
+        ComponentSecrets secrets = ReplicatedCallBridgeStore.secrets(row);
+        if (row == null || secrets == null) {
             Gateway converted = find(key);
             return converted != null
                     ? CompletableFuture.completedFuture(converted)
@@ -134,7 +135,7 @@ public final class GatewayStore {
         if (!tables.hasFewerRows(TABLE, MAX_GATEWAYS)) {
             return full();
         }
-        Gateway gateway = Gateway.of(key, secret);
+        Gateway gateway = Gateway.of(key, secrets);
         return commit(
                 ReplicatedCallBridgeStore.deletion(tables, row).put(TABLE, key, encode(gateway), Change.ABSENT),
                 gateway);
@@ -155,7 +156,7 @@ public final class GatewayStore {
                         .put(
                                 ReplicatedCallBridgeStore.TABLE,
                                 row.key(),
-                                ReplicatedCallBridgeStore.encoded(gateway.secret()),
+                                ReplicatedCallBridgeStore.encoded(gateway.secrets()),
                                 Change.ABSENT)
                         .delete(TABLE, row.key(), row.version()),
                 gateway);
@@ -197,12 +198,12 @@ public final class GatewayStore {
     }
 
     /** See {@link CallBridges#onRevoked}. */
-    ListenerRegistration onRevoked(Consumer<String> listener) {
+    ListenerRegistration onRevoked(Consumer<SecretRevocation> listener) {
         return tables.watch(TABLE, (before, after) -> {
             Gateway old = decode(before);
             Gateway now = decode(after);
-            if (old != null && (now == null || !old.secret().equals(now.secret()))) {
-                listener.accept(old.name());
+            if (old != null) {
+                SecretRevocation.report(old.name(), old.secrets(), now == null ? null : now.secrets(), listener);
             }
         });
     }
@@ -219,6 +220,7 @@ public final class GatewayStore {
             out.writeUTF(gateway.secret().reveal());
             out.writeUTF(String.join(" ", gateway.privilegeNames()));
             out.writeBoolean(gateway.federated());
+            gateway.secrets().writeOld(out);
         });
     }
 
@@ -228,15 +230,14 @@ public final class GatewayStore {
             return null;
         }
         try {
-            return FORMAT.read(
-                    row.value(),
-                    in -> new Gateway(
-                            row.key(),
-                            Secret.of(in.readUTF()),
-                            Stream.of(in.readUTF().split(" "))
-                                    .flatMap(text -> Stream.ofNullable(GatewayPrivilege.of(text)))
-                                    .collect(Collectors.toSet()),
-                            in.readBoolean()));
+            return FORMAT.read(row.value(), in -> {
+                Secret secret = Secret.of(in.readUTF());
+                Set<GatewayPrivilege> privileges = Stream.of(in.readUTF().split(" "))
+                        .flatMap(text -> Stream.ofNullable(GatewayPrivilege.of(text)))
+                        .collect(Collectors.toSet());
+                boolean federated = in.readBoolean();
+                return new Gateway(row.key(), ComponentSecrets.read(secret, in), privileges, federated);
+            });
         } catch (UnreadableDataException unreadable) {
             LOG.warn("{}", unreadable.about("component " + row.key()));
             return null;

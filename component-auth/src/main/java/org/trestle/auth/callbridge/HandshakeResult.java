@@ -16,8 +16,8 @@ public sealed interface HandshakeResult {
     /** Returns a short explanation for the operator's log. It never contains a secret. */
     String description();
 
-    /** The peer has authenticated as this call bridge. */
-    record Accepted(String name) implements HandshakeResult {
+    /** The peer has authenticated as this call bridge, with one of its valid secrets. */
+    record Accepted(String name, Secret secret) implements HandshakeResult {
         @Override
         public String label() {
             return "accepted";

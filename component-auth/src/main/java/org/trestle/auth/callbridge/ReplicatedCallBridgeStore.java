@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -26,7 +27,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
-/** Stores call bridges in the replicated table {@code callbridges}, which maps a name to its secret. */
+/** Stores call bridges in the replicated table {@code callbridges}, which maps a name to its secrets. */
 public final class ReplicatedCallBridgeStore implements CallBridges {
 
     /**
@@ -41,6 +42,10 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     private static final String HANDOVER = "callbridge-handover";
     private static final String POOLS = "callbridge-pools";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /** The encoding of a call bridge during a rotation. The first one has no room after the secret. */
+    private static final VersionedEncoding ROTATING_FORMAT = new VersionedEncoding(2);
+
     private static final int NAME_LIMIT = 63;
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
     private static final int MAX_ADDRESS_CHARS = 253;
@@ -86,8 +91,9 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         byte[] digest = digest(digestHex);
         Gateway gateway = gateways.find(requestedName);
         CallBridge known = gateway == null ? find(requestedName) : credentialsOf(gateway);
-        if (known != null && MessageDigest.isEqual(handshake(streamId, known.secret()), digest)) {
-            return new HandshakeResult.Accepted(known.name());
+        Secret proved = known == null ? null : provedSecret(known, streamId, digest);
+        if (known != null && proved != null) {
+            return new HandshakeResult.Accepted(known.name(), proved);
         }
         CallBridge owner = ownerOf(streamId, digest);
         if (known == null) {
@@ -97,7 +103,10 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                 known.name(),
                 known.fingerprint(),
                 owner == null ? null : owner.name(),
-                owner == null ? null : owner.fingerprint(),
+                owner == null
+                        ? null
+                        : Objects.requireNonNull(provedSecret(owner, streamId, digest))
+                                .fingerprint(),
                 gateway != null);
     }
 
@@ -115,11 +124,39 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     public CompletionStage<CallBridge> replaceSecret(String name, Secret secret) {
         String key = name.toLowerCase(Locale.ROOT);
         CallBridge stored = find(key);
-        if (stored == null || stored.secret().equals(secret)) {
+        ComponentSecrets only = ComponentSecrets.of(secret);
+        if (stored == null || stored.secrets().equals(only)) {
             return addSecret(name, secret);
         }
-        return tables.commit(Change.of().put(TABLE, key, encoded(secret)).build())
-                .thenApply(done -> new CallBridge(key, secret));
+        return tables.commit(Change.of().put(TABLE, key, encoded(only)).build())
+                .thenApply(done -> new CallBridge(key, only));
+    }
+
+    @Override
+    public @Nullable ComponentSecrets secretsOf(String name) {
+        Gateway gateway = gateways.find(name);
+        return gateway != null ? gateway.secrets() : secrets(tables.get(TABLE, name.toLowerCase(Locale.ROOT)));
+    }
+
+    @Override
+    public CompletionStage<Void> changeSecrets(String name, ComponentSecrets expected, ComponentSecrets next) {
+        String key = name.toLowerCase(Locale.ROOT);
+        Row row = tables.get(TABLE, key);
+        CompletionStage<Boolean> isApplied;
+        if (row == null) {
+            isApplied = gateways.update(key, old -> old.secrets().equals(expected) ? old.withSecrets(next) : old)
+                    .thenApply(gateway -> gateway.secrets().equals(next));
+        } else if (expected.equals(secrets(row))) {
+            isApplied = tables.commit(Change.of()
+                            .put(TABLE, key, encoded(next), row.version())
+                            .build())
+                    .thenApply(Tables.Outcome::applied);
+        } else {
+            isApplied = CompletableFuture.completedFuture(false);
+        }
+        return isApplied.thenCompose(applied -> applied
+                ? CompletableFuture.<Void>completedFuture(null)
+                : failed(ErrorCategory.BUSY, "another command has just changed the secret of " + key + "; try again"));
     }
 
     @Override
@@ -207,9 +244,9 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     public List<CallBridge> list() {
         List<CallBridge> bridges = new ArrayList<>();
         for (Row row : tables.rows(TABLE)) {
-            Secret secret = secret(row);
-            if (secret != null) {
-                bridges.add(new CallBridge(row.key(), secret));
+            ComponentSecrets secrets = secrets(row);
+            if (secrets != null) {
+                bridges.add(new CallBridge(row.key(), secrets));
             }
         }
         return bridges;
@@ -218,17 +255,16 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     @Override
     public @Nullable CallBridge find(String name) {
         String key = name.toLowerCase(Locale.ROOT);
-        Row row = tables.get(TABLE, key);
-        Secret secret = row == null ? null : secret(row);
-        return secret == null ? null : new CallBridge(key, secret);
+        ComponentSecrets secrets = secrets(tables.get(TABLE, key));
+        return secrets == null ? null : new CallBridge(key, secrets);
     }
 
     @Override
-    public ListenerRegistration onRevoked(Consumer<String> listener) {
+    public ListenerRegistration onRevoked(Consumer<SecretRevocation> listener) {
         ListenerRegistration ofGateways = gateways.onRevoked(listener);
         ListenerRegistration ofBridges = tables.watch(TABLE, (before, after) -> {
             if (before != null && (after == null || !MessageDigest.isEqual(before.value(), after.value()))) {
-                listener.accept(before.key());
+                SecretRevocation.report(before.key(), secrets(before), secrets(after), listener);
             }
         });
         return () -> {
@@ -258,13 +294,14 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         if (!tables.hasFewerRows(TABLE, MAX_CALL_BRIDGES) && tables.get(TABLE, key) == null) {
             return full();
         }
+        ComponentSecrets only = ComponentSecrets.of(secret);
         Change.Builder change = Change.of()
-                .put(TABLE, key, encoded(secret), Change.ABSENT)
+                .put(TABLE, key, encoded(only), Change.ABSENT)
                 .delete(GatewayStore.TABLE, key, Change.ABSENT);
         return deletedNames
                 .commitComponent(change, key)
                 .thenCompose(outcome -> outcome.applied()
-                        ? CompletableFuture.completedFuture(new CallBridge(key, secret))
+                        ? CompletableFuture.completedFuture(new CallBridge(key, only))
                         : alreadyThere(key, secret, sameIsFine));
     }
 
@@ -291,15 +328,26 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
         List<CallBridge> all = list();
         gateways.list().forEach(gateway -> all.add(credentialsOf(gateway)));
         for (CallBridge bridge : all) { // Test all secrets, so that timing does not reveal which one matched.
-            if (MessageDigest.isEqual(handshake(streamId, bridge.secret()), digest)) {
+            if (provedSecret(bridge, streamId, digest) != null) {
                 owner = bridge;
             }
         }
         return owner;
     }
 
+    /** Returns the valid secret from which the digest was made, or null. */
+    private static @Nullable Secret provedSecret(CallBridge bridge, String streamId, byte[] digest) {
+        Secret proved = null;
+        for (Secret secret : bridge.secrets().valid()) {
+            if (MessageDigest.isEqual(handshake(streamId, secret), digest)) {
+                proved = secret;
+            }
+        }
+        return proved;
+    }
+
     private static CallBridge credentialsOf(Gateway gateway) {
-        return new CallBridge(gateway.name(), gateway.secret());
+        return new CallBridge(gateway.name(), gateway.secrets());
     }
 
     static <T> CompletionStage<T> missing(String name) {
@@ -329,13 +377,28 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                 + (ComponentAddresses.isFullAddress(key) ? ", followed by a domain" : "");
     }
 
-    static byte[] encoded(Secret secret) {
-        return FORMAT.write(out -> out.write(secret.reveal().getBytes(StandardCharsets.UTF_8)));
+    static byte[] encoded(ComponentSecrets secrets) {
+        String current = secrets.current().reveal();
+        return secrets.old() == null
+                ? FORMAT.write(out -> out.write(current.getBytes(StandardCharsets.UTF_8)))
+                : ROTATING_FORMAT.write(out -> {
+                    out.writeUTF(current);
+                    secrets.writeOld(out);
+                });
     }
 
-    static @Nullable Secret secret(Row row) {
+    static @Nullable ComponentSecrets secrets(@Nullable Row row) {
+        if (row == null) {
+            return null;
+        }
         try {
-            return FORMAT.read(row.value(), in -> Secret.of(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
+            byte[] value = row.value();
+            return value.length > 0 && value[0] == ROTATING_FORMAT.version()
+                    ? ROTATING_FORMAT.read(value, in -> ComponentSecrets.read(Secret.of(in.readUTF()), in))
+                    : FORMAT.read(
+                            value,
+                            in -> ComponentSecrets.of(
+                                    Secret.of(new String(in.readAllBytes(), StandardCharsets.UTF_8))));
         } catch (UnreadableDataException unreadable) {
             LOG.warn(
                     "{}{}",

@@ -53,6 +53,11 @@ public final class Secret {
         return text;
     }
 
+    /** Returns a short fingerprint for visual comparison. It is the same on every node, even before the nodes form a cluster. */
+    public String fingerprint() {
+        return SecretFingerprint.of(this);
+    }
+
     @Override
     public boolean equals(Object other) {
         return other instanceof Secret && ((Secret) other).text.equals(text);

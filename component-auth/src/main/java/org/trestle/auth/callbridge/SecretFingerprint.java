@@ -22,7 +22,7 @@ final class SecretFingerprint {
     private SecretFingerprint() {}
 
     static String of(Secret secret) {
-        if (KNOWN.size() > 2 * ReplicatedCallBridgeStore.MAX_CALL_BRIDGES) {
+        if (KNOWN.size() > 4 * ReplicatedCallBridgeStore.MAX_CALL_BRIDGES) {
             KNOWN.clear();
         }
         return KNOWN.computeIfAbsent(secret.reveal(), SecretFingerprint::compute);

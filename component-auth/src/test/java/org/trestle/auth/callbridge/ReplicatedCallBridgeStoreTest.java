@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -46,7 +47,7 @@ final class ReplicatedCallBridgeStoreTest {
     @Test
     void theRightSecretIsAccepted() throws Exception {
         Secret secret = got(bridges.add("cb1")).secret();
-        assertEquals(new HandshakeResult.Accepted("cb1"), bridges.check("cb1", STREAM, digest(STREAM, secret)));
+        assertEquals(new HandshakeResult.Accepted("cb1", secret), bridges.check("cb1", STREAM, digest(STREAM, secret)));
         assertInstanceOf(HandshakeResult.Accepted.class, bridges.check("CB1", STREAM, digest(STREAM, secret)));
         String upper = digest(STREAM, secret).toUpperCase(Locale.ROOT);
         assertInstanceOf(HandshakeResult.Accepted.class, bridges.check("cb1", STREAM, "\n" + upper + " "));
@@ -127,11 +128,60 @@ final class ReplicatedCallBridgeStoreTest {
                 got(bridges.addSecret("cb2", Secret.of("kvgP1SRzWVabhiPVAb2"))).fingerprint());
     }
 
+    private ComponentSecrets rotate(String name) throws Exception {
+        ComponentSecrets before = bridges.secretsOf(name);
+        ComponentSecrets both =
+                new ComponentSecrets(Secret.random(random), new ComponentSecrets.Old(before.current(), Instant.now()));
+        got(bridges.changeSecrets(name, before, both));
+        return both;
+    }
+
+    private List<Secret> accepted(String name, List<Secret> secrets) throws Exception {
+        List<Secret> accepted = new ArrayList<>();
+        for (Secret secret : secrets) {
+            if (bridges.check(name, STREAM, digest(STREAM, secret)) instanceof HandshakeResult.Accepted result) {
+                accepted.add(result.secret());
+            }
+        }
+        return accepted;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyTheEndOfARotationRevokesTheOldSecret(boolean isGateway) throws Exception {
+        got(
+                isGateway
+                        ? bridges.gateways().add("cb1", Secret.random(random)).thenApply(Gateway::name)
+                        : bridges.add("cb1").thenApply(CallBridge::name));
+        List<SecretRevocation> revoked = new ArrayList<>();
+        bridges.onRevoked(revoked::add);
+        ComponentSecrets both = rotate("cb1");
+        assertEquals(both.valid(), accepted("cb1", both.valid()));
+        assertEquals(List.of(), revoked);
+
+        ComponentSecrets last = ComponentSecrets.of(both.current());
+        assertTrue(refused(bridges.changeSecrets("cb1", last, last)).contains("another command"));
+        got(bridges.changeSecrets("cb1", both, last));
+        assertEquals(last.valid(), accepted("cb1", both.valid()));
+        assertEquals(List.of(new SecretRevocation("cb1", last.valid())), revoked);
+    }
+
+    @Test
+    void aConversionKeepsBothSecretsAndAReplacementEndsThem() throws Exception {
+        got(bridges.add("cb1"));
+        ComponentSecrets both = rotate("cb1");
+        got(bridges.gateways().convertFromCallBridge("cb1"));
+        got(bridges.gateways().convertToCallBridge("cb1"));
+        assertEquals(both, bridges.secretsOf("cb1"));
+        got(bridges.replaceSecret("cb1", Secret.random(random)));
+        assertEquals(List.of(), accepted("cb1", both.valid()));
+    }
+
     @Test
     void deletionRevokesAndNotifies() throws Exception {
         Secret secret = got(bridges.add("cb1")).secret();
         List<String> revoked = new ArrayList<>();
-        bridges.onRevoked(revoked::add);
+        bridges.onRevoked(each -> revoked.add(each.name()));
         got(bridges.del("CB1"));
         assertNull(bridges.find("cb1"));
         assertEquals(List.of("cb1"), revoked);

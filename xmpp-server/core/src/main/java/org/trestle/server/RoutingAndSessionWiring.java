@@ -36,6 +36,7 @@ import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.LeaseMonitor;
+import org.trestle.xmpp.component.SecretUse;
 import org.trestle.xmpp.custody.Custody;
 import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
@@ -336,6 +337,7 @@ final class RoutingAndSessionWiring {
                         ConnectorNote.SUBJECT,
                         request -> CompletableFuture.completedFuture(
                                 ConnectorNote.encode(components.notes().all())));
+        cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);

@@ -39,7 +39,7 @@ public final class SimulatedConnector implements LocalComponents.Host {
         String[] nameAndParent = component.domain().split("\\.", 2);
         ConnectorConfig config = new ConnectorConfig(
                 null,
-                Map.of(nameAndParent[0], secret),
+                Map.of(nameAndParent[0], List.of(secret)),
                 List.of(nameAndParent[1]),
                 List.of(),
                 0,
@@ -58,7 +58,7 @@ public final class SimulatedConnector implements LocalComponents.Host {
                 null);
         loop.runNow(() -> {
             components = new LocalComponents(() -> config, () -> environment, this);
-            components.configure(config);
+            components.configure();
         });
     }
 

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ import org.trestle.runtime.config.Options;
 /**
  * The {@code trestle.connector} options.
  *
- * @param secrets the secrets of the components that may connect, by name
+ * @param secrets the secrets of the components that may connect, by name, each beginning with the newest
  * @param domains the served domains, beginning with the primary one
  * @param monitoring the address of the health check and the metrics, or null
  * @param startTls whether clients are offered STARTTLS
@@ -33,7 +34,7 @@ import org.trestle.runtime.config.Options;
  */
 public record ConnectorConfig(
         KnownNodes.Configured nodes,
-        Map<String, String> secrets,
+        Map<String, List<String>> secrets,
         List<String> domains,
         List<InetAddress> listen,
         int componentPort,
@@ -73,7 +74,8 @@ public record ConnectorConfig(
                 options.pathOrNull(PREFIX + "data"),
                 options.site(),
                 instance(options));
-        if (config.program.controlled().stream().anyMatch(each -> config.secretOf(each) == null)) {
+        if (config.program.controlled().stream()
+                .anyMatch(each -> config.secretsOf(each).isEmpty())) {
             throw options.invalid(
                     ProgramOptions.CONTROLLED, "the addresses of components that " + PREFIX + "secrets names");
         }
@@ -130,25 +132,24 @@ public record ConnectorConfig(
         return address;
     }
 
-    private static Map<String, String> secrets(Options options) throws ConfigurationException {
-        Map<String, String> byName = new HashMap<>();
+    private static Map<String, List<String>> secrets(Options options) throws ConfigurationException {
+        Map<String, List<String>> byName = new HashMap<>();
         for (String entry : options.list(PREFIX + "secrets", SECRETS, text -> text)) {
             String[] parts = entry.split("=", 2);
             if (parts.length < 2 || !parts[0].matches("[^.\\s]+(\\.[^.\\s]+)*") || parts[1].isEmpty()) {
                 throw options.invalid(PREFIX + "secrets", SECRETS);
             }
-            byName.put(parts[0], parts[1]);
+            byName.computeIfAbsent(parts[0], first -> new ArrayList<>()).add(parts[1]);
         }
         return Map.copyOf(byName);
     }
 
-    /** Returns the secret of a component, or null if it may not connect. */
-    @Nullable
-    String secretOf(DomainJid component) {
+    /** Returns the secrets of a component, beginning with the newest. Without one, it may not connect. */
+    List<String> secretsOf(DomainJid component) {
         String address = component.domain();
         return ComponentAddresses.isFullAddress(address)
-                ? secrets.get(ComponentAddresses.presumedNameOf(address, secrets::containsKey))
-                : null;
+                ? secrets.getOrDefault(ComponentAddresses.presumedNameOf(address, secrets::containsKey), List.of())
+                : List.of();
     }
 
     /** Returns the address that a component means by the {@code to} of its stream header, which may be only a label. */

@@ -129,7 +129,7 @@ public final class ConnectorService implements AutoCloseable {
         synchronized (lock) {
             try {
                 log.info("READY connector: {}; this instance is {}", listen(config), instance.text());
-                loop.execute(() -> components.configure(config));
+                loop.execute(() -> components.configure());
             } catch (ConfigurationException unavailable) {
                 close();
                 throw unavailable;
@@ -138,8 +138,8 @@ public final class ConnectorService implements AutoCloseable {
     }
 
     /**
-     * Applies a configuration, or fails without a change. It ends only the streams of components whose secret has changed or
-     * is gone. The other streams keep their timeout and their site.
+     * Applies a configuration, or fails without a change. It ends only the streams of components whose secret is gone.
+     * The other streams keep their timeout and their site.
      */
     public void reload(ConnectorConfig next) throws ConfigurationException {
         synchronized (lock) {
@@ -157,7 +157,7 @@ public final class ConnectorService implements AutoCloseable {
                 if (!next.nodes().equals(previous.nodes())) {
                     nodes.replaceWith(nextNodes);
                 }
-                components.configure(previous);
+                components.configure();
             };
             loop.submit(apply).syncUninterruptibly();
             log.info("reloaded the configuration: {}", addresses);

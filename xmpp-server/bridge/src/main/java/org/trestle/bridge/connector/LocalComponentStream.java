@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.trestle.protocol.xml.Token;
 
 /**
  * The stream of a local component (XEP-0114). Its handshake succeeds when the connector and a node have accepted the secret.
+ * During a rotation, the link proves the secret that the program has used, so the cluster knows which one the program needs.
  *
  * <p>A standby's handshake stays unanswered for as long as another instance is active. When the cluster invites this instance, the
  * stream answers the handshake and pings the program, but keeps its stanzas. The link asks for the lease only when the program has
@@ -150,10 +152,10 @@ final class LocalComponentStream extends LocalStream {
         headerNanos = components.nanos();
         namespace = tag.defaultNamespace();
         reader = StanzaReader.ofComponent(tag.lang());
-        String secret = components.config().secretOf(to);
-        if (hasVersion && secret != null && components.streamOf(to) == null) {
+        List<String> secrets = components.config().secretsOf(to);
+        if (hasVersion && !secrets.isEmpty() && components.streamOf(to) == null) {
             phase = Phase.HEADER_WITHHELD;
-            startLink(to, secret);
+            startLink(to, secrets.get(0));
             withholdStanzas(true);
         } else {
             streamId = sendHeader(namespace, to, false);
@@ -174,15 +176,19 @@ final class LocalComponentStream extends LocalStream {
     }
 
     private void authenticate(DomainJid component, String digest) {
-        String secret = components.config().secretOf(component);
-        if (secret == null) {
+        List<String> secrets = components.config().secretsOf(component);
+        String secret = secrets.stream()
+                .filter(each -> MessageDigest.isEqual(
+                        digest.getBytes(UTF_8),
+                        ConnectorProtocol.handshake(streamId, each).getBytes(UTF_8)))
+                .findFirst()
+                .orElse(null);
+        if (secrets.isEmpty()) {
             end(
                     "host-unknown",
                     "the connector has no secret for " + component
                             + "; name the call bridge in \"trestle connector init\"");
-        } else if (!MessageDigest.isEqual(
-                digest.getBytes(UTF_8),
-                ConnectorProtocol.handshake(streamId, secret).getBytes(UTF_8))) {
+        } else if (secret == null) {
             end(
                     "not-authorized",
                     "the secret of " + component + " differs from the one in the connector's configuration");
@@ -195,12 +201,20 @@ final class LocalComponentStream extends LocalStream {
                 startLink(component, secret);
                 components.timers().after(OUTAGE_TIME, this::answerInOutage);
             } else {
+                link.useSecret(secret);
                 cancelLoginTimeout();
                 answerHandshake();
                 withholdStanzas(false);
                 link.repeatHandshakes();
             }
         }
+    }
+
+    /** Returns whether the configuration still has the secret that this stream uses. */
+    boolean hasValidSecret() {
+        return link == null
+                || components.config().secretsOf(Objects.requireNonNull(domain)).stream()
+                        .anyMatch(link::usesSecret);
     }
 
     private void startLink(DomainJid component, String secret) {

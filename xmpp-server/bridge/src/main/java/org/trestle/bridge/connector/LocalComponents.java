@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -100,10 +99,10 @@ final class LocalComponents {
                 listener);
     }
 
-    /** Applies the configuration. It ends the streams whose secret has changed or is gone, and starts and stops launchers. */
-    void configure(ConnectorConfig previous) {
+    /** Applies the configuration. It ends the streams whose secret is gone, and starts and stops launchers. */
+    void configure() {
         Map.copyOf(streams).forEach((domain, stream) -> {
-            if (!Objects.equals(config().secretOf(domain), previous.secretOf(domain))) {
+            if (!stream.hasValidSecret()) {
                 stream.end("not-authorized", "the connector's configuration no longer has this secret of " + domain);
             }
         });

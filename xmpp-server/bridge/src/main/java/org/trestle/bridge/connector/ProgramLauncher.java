@@ -100,9 +100,14 @@ final class ProgramLauncher implements FailoverLink.Listener {
     }
 
     private void standIn(long now) {
-        String secret = components.config().secretOf(domain);
-        if (link == null && secret != null && now - reconnectNanos >= 0) {
-            link = components.newLink(domain, secret, this);
+        List<String> secrets = components.config().secretsOf(domain);
+        if (secrets.isEmpty()) {
+            return;
+        }
+        if (link != null) {
+            link.useSecret(secrets.get(0));
+        } else if (now - reconnectNanos >= 0) {
+            link = components.newLink(domain, secrets.get(0), this);
             link.start();
         }
     }

@@ -59,7 +59,6 @@ public final class ComponentLink extends FailoverLink {
     private static final String PROBE_ID = "probe";
 
     private final DomainJid domain;
-    private final String secret;
     private final boolean prefersFirstNodes;
     private final ReceivedOriginSet origins = new ReceivedOriginSet(this::now);
 
@@ -69,6 +68,7 @@ public final class ComponentLink extends FailoverLink {
     /** The position of the last stanza that a node has derived from its log. */
     private StanzaPosition position = StanzaPosition.START;
 
+    private String secret;
     private boolean hasLease;
 
     private long requestedCount;
@@ -99,6 +99,15 @@ public final class ComponentLink extends FailoverLink {
 
     private static DomainJid parentOf(DomainJid domain) {
         return DomainJid.of(ComponentAddresses.parent(domain.domain()));
+    }
+
+    public boolean usesSecret(String candidate) {
+        return secret.equals(candidate);
+    }
+
+    /** Sets the secret of all later handshakes. Connections that a node has accepted stay. */
+    public void useSecret(String next) {
+        secret = next;
     }
 
     /** Closes the connection over which the link sends, because its node cannot serve the component. */
@@ -344,7 +353,7 @@ public final class ComponentLink extends FailoverLink {
         private boolean acknowledges;
 
         private final long openedNanos = now();
-        private String digest = "";
+        private String streamId = "";
 
         /** See {@link ConnectorProtocol#INDEX_ATTRIBUTE}. For a node before 1.6.0, it is derived from the order of the answers. */
         private long index;
@@ -367,7 +376,7 @@ public final class ComponentLink extends FailoverLink {
 
         @Override
         void onHeader(StartTag tag) {
-            digest = ConnectorProtocol.handshake(String.valueOf(tag.attribute("id")), secret);
+            streamId = String.valueOf(tag.attribute("id"));
             sendHandshake();
         }
 
@@ -391,7 +400,7 @@ public final class ComponentLink extends FailoverLink {
                                     + positionAttribute()
                             : "")
                     + ">"
-                    + digest + "</handshake>");
+                    + ConnectorProtocol.handshake(streamId, secret) + "</handshake>");
         }
 
         void keepAlive() {

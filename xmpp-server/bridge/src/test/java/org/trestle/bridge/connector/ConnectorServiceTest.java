@@ -121,11 +121,15 @@ final class ConnectorServiceTest {
     }
 
     private Socket handshake(String host, String name) throws IOException {
+        return handshake(host, name, "secret");
+    }
+
+    private Socket handshake(String host, String name, String secret) throws IOException {
         Socket program = new Socket(host, componentPort);
         sockets.add(program);
         write(program, HEADER + "to='" + name + ".example.com'>");
         String id = readUntil(program, " id='(.*)'").group(1);
-        write(program, "<handshake>" + ConnectorProtocol.handshake(id, "secret") + "</handshake>");
+        write(program, "<handshake>" + ConnectorProtocol.handshake(id, secret) + "</handshake>");
         return program;
     }
 
@@ -167,6 +171,27 @@ final class ConnectorServiceTest {
         connector.reload(config(""));
         readUntil(second.program(), "not-authorized");
         first.assertConnected();
+    }
+
+    @Test
+    void aReloadForARotationDisconnectsNobody() throws Exception {
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        connector.reload(config("secrets = [\"cb1=new\", \"cb1=secret\"]"));
+        bridge.assertConnected();
+        connector.reload(config("secrets = [\"cb1=new\"]"));
+        readUntil(bridge.program(), "not-authorized");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"new", "secret"})
+    void theNodesLearnWhichSecretTheProgramHas(String secret) throws Exception {
+        connector.reload(config("secrets = [\"cb1=new\", \"cb1=secret\"]"));
+        handshake("127.0.0.1", "cb1", secret);
+        Socket atNode = acceptAtNode();
+        write(atNode, HEADER + "id='1'>");
+        assertEquals(
+                ConnectorProtocol.handshake("1", secret),
+                readUntil(atNode, ">(\\w+)</handshake>").group(1));
     }
 
     /** A program cannot know that its stream has ended until it reads that, and may then close it in any way or not at all. */
@@ -399,7 +424,8 @@ final class ConnectorServiceTest {
             String header = line.split(" ", 2)[0];
             DomainJid address = config.addressOf(DomainJid.of(header));
             assertEquals(
-                    line, header + " " + address + " " + config.secretOf(address) + " " + config.serverOf(address));
+                    line,
+                    header + " " + address + " " + config.secretsOf(address).get(0) + " " + config.serverOf(address));
         }
     }
 }

@@ -3,6 +3,7 @@ package org.trestle.xmpp.component;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
@@ -51,6 +52,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     /** Null unless the peer is a connector or the packaged bridge. */
     private final @Nullable ConnectorAcknowledgements connector;
+
+    /** The secret that the peer has proved; null until the connection is registered. */
+    private volatile @Nullable Secret secret;
 
     private int pings;
     private boolean hasRequestedSequence;
@@ -159,6 +163,15 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     String name() {
         return name;
+    }
+
+    @Nullable
+    Secret secret() {
+        return secret;
+    }
+
+    void authenticatedWith(Secret proved) {
+        secret = proved;
     }
 
     DomainJid server() {

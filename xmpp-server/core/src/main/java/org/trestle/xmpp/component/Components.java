@@ -3,6 +3,7 @@ package org.trestle.xmpp.component;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -17,7 +18,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.auth.callbridge.HandshakeResult;
+import org.trestle.auth.callbridge.Secret;
+import org.trestle.auth.callbridge.SecretRevocation;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
@@ -82,6 +86,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final MissedStanzaCheck missedStanzas;
     private final FinalInputBarrier finalInput;
     private final ConnectorNoteStore notes;
+    private final SecretUseTracker secretUses;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
@@ -109,6 +114,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         this.poolRouter = poolRouter;
         this.finalInput = finalInput;
         this.notes = new ConnectorNoteStore(context.timers());
+        this.secretUses = new SecretUseTracker(endpoints, context.timers());
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
@@ -133,6 +139,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     public ConnectorNoteStore notes() {
         return notes;
+    }
+
+    public SecretUseTracker secretUses() {
+        return secretUses;
     }
 
     PoolRouter poolRouter() {
@@ -177,7 +187,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
         }
         HandshakeResult authentication = names.callBridges().check(name, streamId, digest);
-        if (!(authentication instanceof HandshakeResult.Accepted)) {
+        if (!(authentication instanceof HandshakeResult.Accepted proved)) {
             MemberView members = cluster.members();
             String explanation = authentication.description();
             noteUnauthenticated(stream, domain, explanation);
@@ -196,7 +206,12 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     domain,
                     "several programs with this name keep replacing each other at this connector");
         }
+        secretUses.onSeen(name, proved.secret(), stream);
         return admitAuthenticated(stream, name, domain, connector).thenApply(verdict -> {
+            if (verdict instanceof ComponentHandshakeResult.Accepted accepted
+                    && accepted.listener() instanceof ComponentConnection connection) {
+                connection.authenticatedWith(proved.secret());
+            }
             // A revocation does not find a connection that still waits for the other nodes.
             if (verdict instanceof ComponentHandshakeResult.Accepted accepted
                     && !(names.callBridges().check(name, streamId, digest) instanceof HandshakeResult.Accepted)) {
@@ -434,6 +449,11 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         if (connection.releasesLease()) {
             release(connection.address().domain(), connection.sessionId());
         }
+        Secret secret = connection.secret();
+        ComponentSecrets valid = names.callBridges().secretsOf(connection.name());
+        if (secret != null && valid != null && valid.valid().contains(secret)) {
+            secretUses.onSeen(connection.name(), secret, connection.stream());
+        }
         endpoints.remove(connection);
         notes.onClosed(connection);
         count.decrementAndGet();
@@ -480,8 +500,12 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
     }
 
-    private void revoked(String name) {
-        for (String domain : names.addresses(name)) {
+    /** Closes the connections that have used a revoked secret, and ends their leases. */
+    private void revoked(SecretRevocation revocation) {
+        String name = revocation.name();
+        boolean isComplete = revocation.remaining().isEmpty();
+        secretUses.onRevoked(revocation);
+        for (String domain : isComplete ? names.addresses(name) : List.<String>of()) {
             Stream.concat(Stream.of(leases.of(domain)), leases.poolOf(domain).values().stream())
                     .flatMap(lease -> Stream.ofNullable(lease.holder()))
                     .forEach(holder -> context.timers().after(Duration.ZERO, () -> release(domain, holder.session())));
@@ -489,10 +513,22 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ComponentConnection connection
                     && connection.name().equals(name)) {
-                LOG.info("component={} closed: its secret was changed or removed", connection.address());
-                connection.close(StreamError.of(
-                        StreamError.Condition.NOT_AUTHORIZED, "the secret of " + name + " was changed or removed"));
+                Secret secret = connection.secret();
+                if (isComplete || (secret != null && !revocation.remaining().contains(secret))) {
+                    closeRevoked(connection, !isComplete);
+                }
             }
+        }
+    }
+
+    private void closeRevoked(ComponentConnection connection, boolean releasesLease) {
+        LOG.info("component={} closed: its secret was changed or removed", connection.address());
+        connection.close(StreamError.of(
+                StreamError.Condition.NOT_AUTHORIZED,
+                "the secret of " + connection.name() + " was changed or removed"));
+        if (releasesLease) {
+            context.timers()
+                    .after(Duration.ZERO, () -> release(connection.address().domain(), connection.sessionId()));
         }
     }
 

@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.component.SecretUseTracker;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -89,6 +90,11 @@ public record FeatureServices(
                         && session.loop().inEventLoop()
                 ? session.credential()
                 : null;
+    }
+
+    /** Returns the fingerprint of the secret with which a component has logged in to this node, or an empty string. */
+    public String secretFingerprintOf(String domain) {
+        return SecretUseTracker.fingerprintAt(domain, cluster.directory(), endpoints);
     }
 
     public ComponentNames componentNames() {

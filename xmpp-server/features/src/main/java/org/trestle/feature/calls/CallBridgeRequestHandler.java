@@ -64,6 +64,7 @@ final class CallBridgeRequestHandler {
     private final Cluster cluster;
     private final Timers timers;
     private final ComponentNames components;
+    private final UnaryOperator<String> secretFingerprints;
     private final MeetingSpaceStore spaces;
     private final LiveCallStore calls;
     private final GuestPolicyStore policy;
@@ -73,6 +74,7 @@ final class CallBridgeRequestHandler {
         this.cluster = services.cluster();
         this.timers = services.timers();
         this.components = new ComponentNames(services.callBridges(), services.domains());
+        this.secretFingerprints = services::secretFingerprintOf;
         this.spaces = new MeetingSpaceStore(cluster.tables(), random);
         this.policy = new GuestPolicyStore(cluster.tables());
         this.calls = new LiveCallStore(cluster, timers::now, random);
@@ -93,7 +95,8 @@ final class CallBridgeRequestHandler {
                     attribute(element, "media", WORD),
                     Integer.parseInt(attribute(element, "capacity", CAPACITY)),
                     new Placement(Objects.requireNonNullElse(element.attribute("site"), ""), false).site(),
-                    element.attribute("warning") == null ? "" : attribute(element, "warning", TEXT));
+                    element.attribute("warning") == null ? "" : attribute(element, "warning", TEXT),
+                    secretFingerprints.apply(domain));
             Set<String> running = new HashSet<>();
             for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
                 running.add(attribute(call, "id", WORD));

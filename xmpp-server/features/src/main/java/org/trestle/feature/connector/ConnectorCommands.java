@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
-import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.auth.callbridge.Gateway;
+import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
@@ -64,7 +64,7 @@ public final class ConnectorCommands {
         String site = site(request.option("--site"), output == null);
         List<String> secrets = new ArrayList<>();
         for (String name : request.arguments()) {
-            secrets.add(nameAndSecret(ComponentArguments.name(cluster.tables(), name)));
+            secrets.addAll(entriesOf(ComponentArguments.name(cluster.tables(), name)));
         }
         GeneratedConfigFile file = GeneratedConfigFile.open(request, data.resolve(FILE_NAME));
         List<String> omitted = omitted(file, secrets);
@@ -127,6 +127,7 @@ public final class ConnectorCommands {
         return secrets.stream()
                 .filter(entry -> entry.contains("="))
                 .map(entry -> entry.substring(0, entry.indexOf('=')))
+                .distinct()
                 .toList();
     }
 
@@ -137,14 +138,13 @@ public final class ConnectorCommands {
         return given != null ? given : onThisHost ? cluster.sites().siteOf(cluster.self()) : "";
     }
 
-    private String nameAndSecret(String name) throws ConsoleException {
-        CallBridge bridge = callBridges.find(name);
-        if (bridge != null) {
-            return bridge.name() + "=" + bridge.secret().reveal();
-        }
-        Gateway gateway = callBridges.gateways().find(name);
-        if (gateway != null) {
-            return gateway.name() + "=" + gateway.secret().reveal();
+    /** Returns an entry for each valid secret, so that the program can keep the old one of a rotation for now. */
+    private List<String> entriesOf(String name) throws ConsoleException {
+        ComponentSecrets secrets = callBridges.secretsOf(name);
+        if (secrets != null) {
+            return secrets.valid().stream()
+                    .map(secret -> name.toLowerCase(Locale.ROOT) + "=" + secret.reveal())
+                    .toList();
         }
         throw new ConsoleException(
                 ErrorCategory.MISSING,

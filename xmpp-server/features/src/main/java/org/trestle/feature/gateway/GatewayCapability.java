@@ -4,6 +4,7 @@ import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.feature.domains.SecretRotationCommands;
 
 /** Registers the commands and the privileges of gateways with the node. */
 public final class GatewayCapability {
@@ -13,6 +14,9 @@ public final class GatewayCapability {
                     GatewayCommands::definitions,
                     node -> new GatewayCommands(
                             node.cluster(), node.callBridges().gateways(), node.settings(), node.random()))
+            .commands(
+                    () -> SecretRotationCommands.definitions(SecretRotationCommands.Kind.GATEWAY),
+                    node -> new SecretRotationCommands(SecretRotationCommands.Kind.GATEWAY, node))
             .settings(GatewayCommands::settings)
             .table("components", CONFIGURATION)
             .build();

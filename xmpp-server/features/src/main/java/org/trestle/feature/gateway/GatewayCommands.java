@@ -7,12 +7,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayPrivilege;
 import org.trestle.auth.callbridge.GatewayStore;
@@ -22,6 +24,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.FederatedDomains;
+import org.trestle.feature.domains.SecretRotationCommands;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
@@ -44,7 +47,13 @@ final class GatewayCommands {
      * @param address null while the server has no domain
      * @param nodes the nodes to which the gateway is connected, the one with the active connection first
      */
-    private record View(Gateway gateway, @Nullable String address, boolean showsSecret, List<String> nodes) {}
+    private record View(Gateway gateway, @Nullable String address, boolean showsSecret, List<String> nodes) {
+        @Nullable
+        String ofOldSecret(Function<Secret, String> text) {
+            ComponentSecrets.Old old = gateway.secrets().old();
+            return old == null ? null : text.apply(old.secret());
+        }
+    }
 
     private static final OutputFields<View> FIELDS = OutputFields.<View>of()
             .with(
@@ -63,6 +72,16 @@ final class GatewayCommands {
                     "fingerprint",
                     OutputSchema.TEXT,
                     view -> view.gateway().fingerprint())
+            .optional(
+                    "Old secret",
+                    "oldSecret",
+                    OutputSchema.TEXT,
+                    view -> view.showsSecret() ? view.ofOldSecret(Secret::reveal) : null)
+            .optional(
+                    "Old fingerprint",
+                    "oldFingerprint",
+                    OutputSchema.TEXT,
+                    view -> view.ofOldSecret(Secret::fingerprint))
             .with(
                     "Privileges",
                     "privileges",
@@ -106,7 +125,7 @@ final class GatewayCommands {
                         CommandDefinition.transaction(
                                 "xmpp component set-secret",
                                 "<name> [--secret-file FILE]",
-                                "changes the secret of a component, which must then reconnect; keeps its privileges",
+                                "replaces all secrets of a component at once, and closes the connections that have used another; keeps its privileges",
                                 GatewayCommands::setSecret)),
                 CommandDefinition.changing(
                         ChangeScope.tables(GatewayStore.TABLE),
@@ -145,7 +164,7 @@ final class GatewayCommands {
 
     /** Only the file that manages a component can prune it, because its deletion ends the users' subscriptions to its contacts. */
     static List<SettingsSection<?>> settings() {
-        return List.of(SettingsSection.<Gateway>named(
+        SettingsSection<Gateway> components = SettingsSection.<Gateway>named(
                         "components",
                         SettingType.COMPONENT_NAME,
                         node -> SettingsSection.View.of(
@@ -158,8 +177,9 @@ final class GatewayCommands {
                 .field("privileges", SettingType.choice(PRIVILEGES.split(", ")).list(), Gateway::privilegeNames)
                 .field("federation", SettingType.FLAG, Gateway::federated)
                 .check(gateway -> ComponentArguments.checkEntry(gateway, "call-bridges"))
-                .add("xmpp component add <>")
-                .change("xmpp component set-secret <>")
+                .add("xmpp component add <>");
+        return List.of(SecretRotationCommands.addRules(
+                        components, SecretRotationCommands.Kind.GATEWAY, Gateway::secrets)
                 .addItems("xmpp component grant <> <privileges>")
                 .removeItems("xmpp component withdraw <> <privileges>")
                 .toggle("federation", "xmpp component federation <> enable", "xmpp component federation <> disable")
@@ -190,9 +210,7 @@ final class GatewayCommands {
     private Confirmation setSecret(ConsoleRequest request) throws ConsoleException, IOException {
         Secret secret = secret(request);
         Gateway gateway = Await.appliedEverywhere(
-                cluster,
-                gateways.update(
-                        name(request), old -> new Gateway(old.name(), secret, old.privileges(), old.federated())));
+                cluster, gateways.update(name(request), old -> old.withSecrets(ComponentSecrets.of(secret))));
         return Confirmation.of(
                 "component " + gateway.name() + " has the secret with the fingerprint " + gateway.fingerprint());
     }

@@ -168,6 +168,7 @@ final class RestoreProcedure {
         lines.add("this node has restored the backup of " + BackupCheckResult.time(contents.createdAt()) + ": "
                 + file.summary().describe());
         lines.addAll(file.summary().gaps().describe());
+        lines.addAll(RestoredSecrets.describe(cluster.tables()));
         lines.addAll(sections.finishRestore());
         if (contents.clustered() && !cluster.status().clustered()) {
             Await.membership(membership.initialize(request::progress));

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
@@ -47,6 +48,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
+import org.trestle.xmpp.component.OldSecretUsers;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
@@ -196,10 +198,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOf(
-            String address,
-            BridgeMeasurement measured,
-            @Nullable RecipientBacklog lasting,
-            InactiveConnectors inactive) {
+            String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            throws ConsoleException {
         Lease lease = leases.of(address);
         return new BridgeStatus(
                 address,
@@ -213,7 +213,15 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                         && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE,
                 false,
                 null,
-                List.of());
+                List.of(),
+                rotationOf(address));
+    }
+
+    private @Nullable OldSecretUsers rotationOf(String address) throws ConsoleException {
+        String name = ComponentAddresses.presumedNameOf(address, callBridges::isComponent);
+        ComponentSecrets secrets = ConnectorLeases.isComponent(address) ? callBridges.secretsOf(name) : null;
+        ComponentSecrets.Old old = secrets == null ? null : secrets.old();
+        return old == null ? null : Await.done(OldSecretUsers.query(cluster, name, old), Await.CHANGE_TIMEOUT);
     }
 
     private BridgeStatus.@Nullable Calls callsOf(String address) {
@@ -224,10 +232,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOfPool(
-            String address,
-            BridgeMeasurement measured,
-            @Nullable RecipientBacklog lasting,
-            InactiveConnectors inactive) {
+            String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            throws ConsoleException {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
                 .sorted(Comparator.comparing(Lease.Ending::time).reversed())
@@ -253,7 +259,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 false,
                 true,
                 PoolOutage.of(pools, address),
-                new ProtectedRooms(pools, List.of(address)).waiting());
+                new ProtectedRooms(pools, List.of(address)).waiting(),
+                rotationOf(address));
     }
 
     private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {

@@ -2,6 +2,7 @@ package org.trestle.operations.bridges;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -15,6 +16,7 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
+import org.trestle.xmpp.component.OldSecretUsers;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.lease.Lease;
@@ -31,6 +33,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * @param isDraining whether the whole bridge is drained
  * @param outage null unless it is a pool that cannot serve a new call
  * @param waitingRooms the rooms of a pool that depend on an instance that accepts no calls
+ * @param rotation null unless it has two secrets
  */
 public record BridgeStatus(
         String address,
@@ -43,7 +46,8 @@ public record BridgeStatus(
         boolean isDraining,
         boolean isPool,
         @Nullable PoolOutage outage,
-        List<Dependent> waitingRooms) {
+        List<Dependent> waitingRooms,
+        @Nullable OldSecretUsers rotation) {
     private static final int MAX_ROOM_LINES = 20;
 
     /** The calls in progress, as a drain counts them. */
@@ -158,6 +162,27 @@ public record BridgeStatus(
             .with("home", OutputSchema.TEXT, Dependent::home)
             .with("certain", OutputSchema.FLAG, Dependent::isCertain);
 
+    private static final OutputFields<OldSecretUsers.User> SECRET_USER = OutputFields.<OldSecretUsers.User>of()
+            .with("host", OutputSchema.TEXT, each -> each.use().host())
+            .optional(
+                    "instance",
+                    OutputSchema.TEXT,
+                    each -> each.use().instance().isEmpty() ? null : each.use().instance())
+            .with("node", OutputSchema.TEXT, OldSecretUsers.User::node)
+            .with("connected", OutputSchema.FLAG, each -> each.use().isConnected());
+
+    private static final OutputFields<OldSecretUsers> ROTATION = OutputFields.<OldSecretUsers>of()
+            .with("since", OutputSchema.TEXT, each -> each.old().since())
+            .with(
+                    "oldFingerprint",
+                    OutputSchema.TEXT,
+                    each -> each.old().secret().fingerprint())
+            .with("users", OutputSchema.list(SECRET_USER), OldSecretUsers::users)
+            .optional(
+                    "unresponsive",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    each -> each.silentNodes().isEmpty() ? null : each.silentNodes());
+
     private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
             .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
             .optional("Pool", "pool", OutputSchema.TEXT, BridgeStatus::poolText)
@@ -183,6 +208,7 @@ public record BridgeStatus(
             .with("Backlog", "backlog", OutputSchema.TEXT, BridgeStatus::backlogText)
             .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
+            .optional("Old secret", "rotation", OutputSchema.column(OutputSchema.TEXT), BridgeStatus::rotationLines)
             .with(
                     "Failover",
                     "failovers",
@@ -207,6 +233,7 @@ public record BridgeStatus(
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)
             .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
             .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
+            .optional("rotation", ROTATION, BridgeStatus::rotation)
             .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
             .withText(TEXT::text);
 
@@ -265,6 +292,16 @@ public record BridgeStatus(
             return "CANNOT SERVE NEW CALLS, because " + outage.reason();
         }
         return isPool ? "accepts new calls" : null;
+    }
+
+    private @Nullable List<String> rotationLines() {
+        if (rotation == null) {
+            return null;
+        }
+        List<String> lines = new ArrayList<>();
+        rotation.users().forEach(user -> lines.add("used by " + user.text()));
+        rotation.silentNodes().forEach(node -> lines.add("may be used on " + node + ", which did not answer"));
+        return lines.isEmpty() ? List.of("valid, but no longer used") : lines;
     }
 
     private String backlogText() {

@@ -5,6 +5,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.feature.domains.SecretRotationCommands;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.xmpp.CallBridgeCommands;
@@ -19,6 +20,9 @@ public final class CallBridgeCapability {
             .commands(
                     CallBridgeCommands::definitions,
                     node -> new CallBridgeCommands(node.cluster(), node.callBridges(), node.settings()))
+            .commands(
+                    () -> SecretRotationCommands.definitions(SecretRotationCommands.Kind.CALL_BRIDGE),
+                    node -> new SecretRotationCommands(SecretRotationCommands.Kind.CALL_BRIDGE, node))
             .commands(
                     BridgeInstanceCommands::definitions,
                     (node, journal) -> new BridgeInstanceCommands(

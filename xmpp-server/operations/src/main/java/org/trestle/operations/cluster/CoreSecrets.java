@@ -52,11 +52,11 @@ public final class CoreSecrets {
                     "operators"))
             .secret(StoredSecret.of(
                     "call-bridges",
-                    "run \"xmpp callbridge set-secret <name>\" for each, and give the new secret to the bridge and its connectors; see \"xmpp callbridge list\"",
+                    "run \"xmpp callbridge set-secret <name>\" for each, which also ends the old secret of a rotation, and give the new secret to the bridge and its connectors; see \"xmpp callbridge list\"",
                     "callbridges"))
             .secret(StoredSecret.of(
                     "components",
-                    "run \"xmpp component set-secret <name>\" for each; see \"xmpp component list\"",
+                    "run \"xmpp component set-secret <name>\" for each, which also ends the old secret of a rotation; see \"xmpp component list\"",
                     "components"))
             .secret(StoredSecret.of(
                             "domain-certificates",

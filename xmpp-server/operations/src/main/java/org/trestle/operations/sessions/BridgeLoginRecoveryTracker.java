@@ -23,7 +23,7 @@ public final class BridgeLoginRecoveryTracker {
 
     public BridgeLoginRecoveryTracker(
             CallBridges callBridges, ClusterSessionDirectory directory, Supplier<Instant> clock) {
-        callBridges.onRevoked(name -> last.put(name, clock.get()));
+        callBridges.onRevoked(revocation -> last.put(revocation.name(), clock.get()));
         directory.listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void attached(ComponentConnectionEntry attachment) {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
@@ -35,6 +36,8 @@ public final class CallBridgeCommands {
             @Nullable String domain,
             @Nullable String secret,
             @Nullable String fingerprint,
+            @Nullable String oldSecret,
+            @Nullable String oldFingerprint,
             boolean granted,
             boolean hasHandover,
             boolean isPool,
@@ -45,6 +48,8 @@ public final class CallBridgeCommands {
             .with("Domain", "domain", OutputSchema.TEXT, CallBridgeView::domain)
             .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
             .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
+            .optional("Old secret", "oldSecret", OutputSchema.TEXT, CallBridgeView::oldSecret)
+            .optional("Old fingerprint", "oldFingerprint", OutputSchema.TEXT, CallBridgeView::oldFingerprint)
             .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
             .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
             .optional("Pool", "pool", OutputSchema.FLAG, view -> view.isPool() ? true : null)
@@ -87,7 +92,7 @@ public final class CallBridgeCommands {
                         CommandDefinition.transaction(
                                 "xmpp callbridge set-secret",
                                 "<name> [--secret-file FILE]",
-                                "changes the secret of a call bridge, which must then reconnect; keeps its rights",
+                                "replaces all secrets of a call bridge at once, and closes the connections that have used another; keeps its rights",
                                 CallBridgeCommands::setSecret)),
                 CommandDefinition.transaction(
                         "xmpp callbridge del",
@@ -199,11 +204,14 @@ public final class CallBridgeCommands {
     private CallBridgeView view(CallBridge bridge, boolean secret, boolean fingerprint) {
         String primary = settings.domain();
         String address = primary == null ? bridge.name() : ComponentAddresses.of(bridge.name(), primary);
+        ComponentSecrets.Old old = bridge.secrets().old();
         return new CallBridgeView(
                 bridge.name(),
                 primary == null ? null : settings.serverOf(address),
                 secret ? bridge.secret().reveal() : null,
                 fingerprint ? bridge.fingerprint() : null,
+                secret && old != null ? old.secret().reveal() : null,
+                old == null ? null : old.secret().fingerprint(),
                 callBridges.isGranted(bridge.name()),
                 callBridges.hasHandover(bridge.name()),
                 callBridges.isPool(bridge.name()),

@@ -19,6 +19,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.feature.domains.CertificateFields;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
+import org.trestle.feature.domains.SecretRotationCommands;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.ConflictPolicy;
@@ -100,7 +101,8 @@ public final class XmppSections {
     }
 
     public static SettingsSection<?> callBridges() {
-        return SettingsSection.named("call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
+        SettingsSection<Bridge> bridges = SettingsSection.named(
+                        "call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
                 .storedIn("callbridges", "callbridge-grants", "callbridge-handover", "callbridge-pools")
                 .field(
                         "secret",
@@ -110,8 +112,11 @@ public final class XmppSections {
                 .field("handover", FLAG, Bridge::hasHandover)
                 .field("pool", FLAG, Bridge::isPool)
                 .check(bridge -> ComponentArguments.checkEntry(bridge, "components"))
-                .add("xmpp callbridge add-secret <>")
-                .change("xmpp callbridge set-secret <>")
+                .add("xmpp callbridge add-secret <>");
+        return SecretRotationCommands.addRules(
+                        bridges,
+                        SecretRotationCommands.Kind.CALL_BRIDGE,
+                        each -> each.bridge().secrets())
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")
                 .toggle("handover", "xmpp callbridge handover <> on", "xmpp callbridge handover <> off")
                 .toggle("pool", "xmpp callbridge pool <> on", "xmpp callbridge pool <> off")

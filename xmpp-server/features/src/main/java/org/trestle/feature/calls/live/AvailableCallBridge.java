@@ -12,9 +12,17 @@ import org.trestle.base.io.VersionedEncoding;
  * @param capacity the maximum number of participants in one call
  * @param site the bridge's site label; empty if it has none
  * @param warning a problem of the bridge's media server, with its remedy; empty if there is none
+ * @param fingerprint identifies the secret that the process has, and with which it checks tickets; empty if it is unknown
  */
 public record AvailableCallBridge(
-        String domain, String instance, String node, String media, int capacity, String site, String warning) {
+        String domain,
+        String instance,
+        String node,
+        String media,
+        int capacity,
+        String site,
+        String warning,
+        String fingerprint) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a bridge that has no site label. */
@@ -22,9 +30,9 @@ public record AvailableCallBridge(
         this(domain, instance, node, media, capacity, "");
     }
 
-    /** Creates a bridge that has no warning. */
+    /** Creates a bridge that has no warning, and the current secret. */
     public AvailableCallBridge(String domain, String instance, String node, String media, int capacity, String site) {
-        this(domain, instance, node, media, capacity, site, "");
+        this(domain, instance, node, media, capacity, site, "", "");
     }
 
     byte[] encode() {
@@ -36,6 +44,7 @@ public record AvailableCallBridge(
             out.writeInt(capacity);
             out.writeUTF(site);
             out.writeUTF(warning);
+            out.writeUTF(fingerprint);
         });
     }
 
@@ -48,6 +57,7 @@ public record AvailableCallBridge(
                         in.readUTF(),
                         in.readUTF(),
                         in.readInt(),
+                        in.available() > 0 ? in.readUTF() : "",
                         in.available() > 0 ? in.readUTF() : "",
                         in.available() > 0 ? in.readUTF() : ""));
     }

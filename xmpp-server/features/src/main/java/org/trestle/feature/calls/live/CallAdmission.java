@@ -3,12 +3,14 @@ package org.trestle.feature.calls.live;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
@@ -253,7 +255,7 @@ public final class CallAdmission {
      * @param account the bare JID of the authenticated requester
      */
     public CompletionStage<AdmissionResult> renew(String ticket, String account) {
-        AdmissionTicket old = AdmissionTicket.verify(ticket, this::secretOf);
+        AdmissionTicket old = verify(ticket);
         if (old == null
                 || !old.account().equals(account)
                 || (old.kind() != Kind.RECEIPT && old.expires().isBefore(clock.instant()))) {
@@ -299,8 +301,8 @@ public final class CallAdmission {
     private AdmissionResult issue(
             MeetingSpace space, LiveCall call, Applicant applicant, boolean returning, Instant expires) {
         AvailableCallBridge host = calls.hosts().available(call.bridge());
-        String secret = host == null ? null : secretOf(nameOf(host.domain()));
-        if (host == null || secret == null) {
+        CallBridge bridge = host == null ? null : callBridges.find(nameOf(host.domain()));
+        if (host == null || bridge == null) {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
         }
         String account = applicant.account();
@@ -330,6 +332,8 @@ public final class CallAdmission {
                 RandomIds.hex(random, NONCE_BYTES),
                 applicant.grant(),
                 applicant.network());
+        // During a rotation, the bridge's process knows only the secret with which it was started.
+        String secret = bridge.secrets().matching(host.fingerprint()).reveal();
         return new Admitted(
                 call.jid(), space.displayName(), host.instance(), applicant.nickname(), ticket.sign(secret));
     }
@@ -339,9 +343,16 @@ public final class CallAdmission {
         return ComponentAddresses.presumedNameOf(address, callBridges::isComponent);
     }
 
-    private @Nullable String secretOf(String name) {
+    /** Returns the ticket if any valid secret of its bridge has signed it. */
+    private @Nullable AdmissionTicket verify(String ticket) {
+        AdmissionTicket current = AdmissionTicket.verify(ticket, name -> secretOf(name, 0));
+        return current != null ? current : AdmissionTicket.verify(ticket, name -> secretOf(name, 1));
+    }
+
+    private @Nullable String secretOf(String name, int index) {
         CallBridge bridge = callBridges.find(name);
-        return bridge == null ? null : bridge.secret().reveal();
+        List<Secret> valid = bridge == null ? List.of() : bridge.secrets().valid();
+        return index < valid.size() ? valid.get(index).reveal() : null;
     }
 
     private static AdmissionResult denial(Throwable failure) {

@@ -3,6 +3,7 @@ package org.trestle.operations.diagnostics.support;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.trestle.auth.callbridge.CallBridges;
 
 /**
@@ -17,11 +18,10 @@ public record KnownSecrets(CallBridges callBridges, Supplier<List<String>> capab
     @Override
     public List<String> get() {
         List<String> secrets = new ArrayList<>(capabilities.get());
-        callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
-        callBridges
-                .gateways()
-                .list()
-                .forEach(gateway -> secrets.add(gateway.secret().reveal()));
+        callBridges.componentNames().stream()
+                .flatMap(name -> Stream.ofNullable(callBridges.secretsOf(name)))
+                .flatMap(each -> each.valid().stream())
+                .forEach(secret -> secrets.add(secret.reveal()));
         return secrets;
     }
 }

@@ -1,0 +1,44 @@
+package org.trestle.xmpp.component;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.base.io.VersionedEncoding;
+
+/**
+ * A program or connector that logs in to a node with one secret of a call bridge or gateway.
+ *
+ * @param instance the connector's name, or an empty string without a connector
+ * @param isConnected false for a standby, and for a peer that has just left and may be reconnecting
+ */
+public record SecretUse(String fingerprint, String host, String instance, boolean isConnected) {
+    /** The subject of the RPC that returns a node's uses. Its request is the component's name. */
+    public static final String SUBJECT = "component-secret-uses";
+
+    private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
+
+    boolean isSamePeer(SecretUse other) {
+        return host.equals(other.host) && instance.equals(other.instance);
+    }
+
+    public static byte[] encode(List<SecretUse> uses) {
+        return ENCODING.write(out -> {
+            out.writeInt(uses.size());
+            for (SecretUse each : uses) {
+                out.writeUTF(each.fingerprint);
+                out.writeUTF(each.host);
+                out.writeUTF(each.instance);
+                out.writeBoolean(each.isConnected);
+            }
+        });
+    }
+
+    static List<SecretUse> decode(byte[] bytes) {
+        return ENCODING.read(bytes, in -> {
+            List<SecretUse> uses = new ArrayList<>();
+            for (int left = in.readInt(); left > 0; left--) {
+                uses.add(new SecretUse(in.readUTF(), in.readUTF(), in.readUTF(), in.readBoolean()));
+            }
+            return uses;
+        });
+    }
+}

@@ -1,0 +1,91 @@
+package org.trestle.xmpp.component;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ComponentSecrets;
+import org.trestle.auth.callbridge.Secret;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.server.Peer;
+import org.trestle.server.TestCluster;
+import org.trestle.xmpp.stream.StreamError;
+
+final class SecretRotationTest {
+    private static final DomainJid BRIDGE = DomainJid.of("cb1.trestle.test");
+    private static final String NEW = "the-new-secret";
+
+    private TestCluster cluster;
+    private CallBridges bridges;
+    private Peer old;
+    private ComponentSecrets both;
+
+    @BeforeEach
+    void rotate() throws Exception {
+        cluster = new TestCluster(2).withReplication();
+        bridges = cluster.node(0).callBridges;
+        old = cluster.node(1).component("cb1");
+        ComponentSecrets before = bridges.secretsOf("cb1");
+        both = new ComponentSecrets(Secret.of(NEW), new ComponentSecrets.Old(before.current(), cluster.timers.now()));
+        TestCluster.await(bridges.changeSecrets("cb1", before, both));
+        cluster.settle();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    private Peer connectWithNewSecret() throws Exception {
+        return Peer.attach(cluster.node(0), cluster.loop(), BRIDGE, NEW);
+    }
+
+    /** Returns for each user of the old secret whether it is connected. */
+    private List<Boolean> users() throws Exception {
+        cluster.settle();
+        OldSecretUsers found = TestCluster.await(OldSecretUsers.query(cluster.node(0), "cb1", both.old()));
+        assertEquals(List.of(), found.silentNodes());
+        return found.users().stream().map(user -> user.use().isConnected()).toList();
+    }
+
+    @Test
+    void theEndOfTheOldSecretClosesOnlyItsConnections() throws Exception {
+        Peer alice = cluster.node(0).client("alice", "a");
+        alice.chat(BRIDGE, "during");
+        old.expectMessage("during");
+        Peer fresh = connectWithNewSecret();
+        assertEquals(List.of(true), users());
+
+        TestCluster.await(bridges.changeSecrets("cb1", both, ComponentSecrets.of(both.current())));
+        assertEquals(StreamError.Condition.NOT_AUTHORIZED, old.ended().condition());
+        alice.chat(BRIDGE, "after");
+        fresh.expectMessage("after");
+    }
+
+    @Test
+    void aReplacementClosesTheConnectionsOfBothSecrets() throws Exception {
+        Peer fresh = connectWithNewSecret();
+        TestCluster.await(bridges.replaceSecret("cb1", Secret.of("a-third-secret")));
+        assertEquals(StreamError.Condition.NOT_AUTHORIZED, old.ended().condition());
+        assertEquals(StreamError.Condition.NOT_AUTHORIZED, fresh.ended().condition());
+    }
+
+    @Test
+    void aProgramThatHasLeftCountsUntilItReturnsWithTheNewSecret() throws Exception {
+        old.breakConnection();
+        assertEquals(List.of(false), users());
+        connectWithNewSecret();
+        assertEquals(List.of(), users());
+    }
+
+    @Test
+    void aProgramThatStaysAwayIsForgotten() throws Exception {
+        old.breakConnection();
+        assertEquals(List.of(false), users());
+        cluster.timers.advance(ConnectorNoteStore.RETENTION);
+        assertEquals(List.of(), users());
+    }
+}
