@@ -68,6 +68,9 @@ public interface Cluster {
     /** From this level on, a call bridge or gateway can have two valid secrets. */
     int LEVEL_SECRET_ROTATION = LEVEL_DIRECT_BRIDGES;
 
+    /** The log says whether a node or the component itself has ended a component's connection. */
+    int LEVEL_COMPONENT_GRACE = LEVEL_DIRECT_BRIDGES;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
 

@@ -21,7 +21,9 @@ public interface ClusterSessionDirectory {
         /** The entry was replaced because another session bound the same full JID. */
         REPLACED,
         /** The entry's node was declared lost or started a new epoch. */
-        NODE_LOST
+        NODE_LOST,
+        /** The node has ended a component's connection for a reason of its own, and expects the component to connect again. */
+        INTERRUPTED
     }
 
     /** Receives changes in log order on the apply thread, after the view has been updated. Must not block. */
@@ -90,6 +92,9 @@ public interface ClusterSessionDirectory {
 
     CompletionStage<Void> detach(String domain, String connection);
 
+    /** Like {@link #detach}, with the cause {@link Cause#INTERRUPTED} from {@link Cluster#LEVEL_COMPONENT_GRACE} on. */
+    CompletionStage<Void> interrupt(String domain, String connection);
+
     @Nullable
     Binding binding(String account, String resource);
 
@@ -113,8 +118,8 @@ public interface ClusterSessionDirectory {
     /** All connections of a component, newest (active) first. */
     List<ComponentConnectionEntry> attachments(String domain);
 
-    /** Returns the components that have lost their last connection since this process began to apply the log. */
-    default List<String> disconnectedComponents() {
+    /** Returns the components whose last connection the cluster has ended, in the part of the log that this process has applied. */
+    default List<String> interruptedComponents() {
         return List.of();
     }
 

@@ -72,7 +72,11 @@ sealed interface Command {
 
     record Attach(NodeId node, long epoch, String domain, String connection) implements Command {}
 
-    record Detach(String domain, String connection) implements Command {}
+    record Detach(String domain, String connection, boolean isInterrupted) implements Command {
+        public Detach(String domain, String connection) {
+            this(domain, connection, false);
+        }
+    }
 
     /** Starts a new epoch of the node and ends everything that belonged to its previous epoch. */
     record NodeUp(MemberRecord member) implements Command {}

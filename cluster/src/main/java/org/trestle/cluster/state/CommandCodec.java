@@ -43,6 +43,7 @@ final class CommandCodec {
     // CommandCompression uses the kind 21.
     private static final int WRITE_STAGED_IN_EPOCH = 22;
     private static final int WRITE_FOR_SESSION = 23;
+    private static final int DETACH_INTERRUPTED = 24;
 
     /** In place of the number of writes, this value says that the change starts with preconditions. Requires feature level 8. */
     private static final int HAS_PRECONDITIONS = 16_383;
@@ -120,7 +121,7 @@ final class CommandCodec {
             StateEncoding.number(out, attach.epoch());
             connection(out, attach.domain(), attach.connection());
         } else if (command instanceof Command.Detach detach) {
-            out.writeByte(DETACH);
+            out.writeByte(detach.isInterrupted() ? DETACH_INTERRUPTED : DETACH);
             connection(out, detach.domain(), detach.connection());
         } else if (command instanceof Command.NodeUp up) {
             out.writeByte(NODE_UP);
@@ -269,7 +270,7 @@ final class CommandCodec {
             case MOVE_FROM -> new Command.MoveFrom(move(in), StateEncoding.node(in), in.readBoolean());
             case UNBIND -> new Command.Unbind(name(in), name(in), session(in));
             case ATTACH -> new Command.Attach(StateEncoding.node(in), epoch(in), name(in), session(in));
-            case DETACH -> new Command.Detach(name(in), session(in));
+            case DETACH, DETACH_INTERRUPTED -> new Command.Detach(name(in), session(in), kind == DETACH_INTERRUPTED);
             case WRITE_IN_EPOCH ->
                 new Command.WriteInEpoch(StateEncoding.node(in), StateEncoding.number(in, Long.MAX_VALUE), change(in));
             case WRITE_FOR_SESSION ->

@@ -34,6 +34,9 @@ final class SessionDirectoryState {
     /** Connections of a component, newest first; no empty lists. */
     private final Map<String, List<ComponentConnectionEntry>> components = new ConcurrentHashMap<>();
 
+    /** The components whose latest removed connection was ended by the cluster. A snapshot does not include them. */
+    private final Set<String> interrupted = ConcurrentHashMap.newKeySet();
+
     private final ReplicatedStateMemoryBudget budget;
     private final AtomicInteger size = new AtomicInteger();
     private int connections;
@@ -46,6 +49,22 @@ final class SessionDirectoryState {
 
     SessionDirectoryState(ReplicatedStateMemoryBudget budget) {
         this.budget = budget;
+        listeners.add(new Listener() {
+            @Override
+            public void detached(ComponentConnectionEntry attachment, Cause cause) {
+                if (cause == Cause.CLOSED) {
+                    interrupted.remove(attachment.domain());
+                } else {
+                    interrupted.add(attachment.domain());
+                }
+            }
+        });
+    }
+
+    List<String> interruptedComponents() {
+        return interrupted.stream()
+                .filter(domain -> !components.containsKey(domain))
+                .toList();
     }
 
     int size() {
@@ -204,7 +223,8 @@ final class SessionDirectoryState {
             return StateMachineResult.of(Status.NOTHING, index);
         }
         drop(removed);
-        listeners.notifyEach(listener -> listener.detached(removed, Cause.CLOSED));
+        Cause cause = detach.isInterrupted() ? Cause.INTERRUPTED : Cause.CLOSED;
+        listeners.notifyEach(listener -> listener.detached(removed, cause));
         return StateMachineResult.of(Status.APPLIED, index);
     }
 

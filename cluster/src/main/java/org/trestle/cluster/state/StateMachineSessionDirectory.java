@@ -2,16 +2,15 @@ package org.trestle.cluster.state;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -31,7 +30,6 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
     private final Supplier<NodeId> self;
     private final ApplyBarrier others;
     private final InDoubtSessionBindTracker abandoned = new InDoubtSessionBindTracker();
-    private final Set<String> detachedDomains = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates the directory. {@code log} and {@code self} are queried for each write, because both change when the node
@@ -57,17 +55,12 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
                     release(attachment.domain(), attachment.connection());
                 }
             }
-
-            @Override
-            public void detached(ComponentConnectionEntry attachment, Cause cause) {
-                detachedDomains.add(attachment.domain());
-            }
         });
     }
 
     @Override
-    public List<String> disconnectedComponents() {
-        return detachedDomains.stream().filter(domain -> active(domain) == null).toList();
+    public List<String> interruptedComponents() {
+        return state.sessions().interruptedComponents();
     }
 
     @Override
@@ -197,6 +190,12 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
         return settle(submission.submit(new Command.Detach(domain, connection)));
     }
 
+    @Override
+    public CompletionStage<Void> interrupt(String domain, String connection) {
+        boolean isKnownToAll = state.level() >= Cluster.LEVEL_COMPONENT_GRACE;
+        return settle(submission.submit(new Command.Detach(domain, connection, isKnownToAll)));
+    }
+
     private static CompletionStage<Void> settle(CompletionStage<StateMachineResult> answer) {
         return answer.thenCompose(reply -> switch (reply.status()) {
             case FULL -> CommandSubmitter.<Void>full(reply);
@@ -218,7 +217,7 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
     }
 
     private void release(String domain, String connection) {
-        detach(domain, connection).whenComplete((done, failure) -> {
+        interrupt(domain, connection).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn(
                         "component={} connection={} could not be detached; it stays attached without a "

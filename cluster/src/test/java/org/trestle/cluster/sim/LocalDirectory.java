@@ -64,6 +64,11 @@ public final class LocalDirectory implements ClusterSessionDirectory {
     }
 
     @Override
+    public CompletionStage<Void> interrupt(String domain, String connection) {
+        return node.directory().interrupt(domain, connection);
+    }
+
+    @Override
     public @Nullable Binding binding(String account, String resource) {
         return node.directory().binding(account, resource);
     }

@@ -33,6 +33,7 @@ final class CommandCodecTest {
             new Command.Unbind("alice@x", "phone", "s1"),
             new Command.Attach(A, 5, "cb1.x", "c1"),
             new Command.Detach("cb1.x", "c1"),
+            new Command.Detach("cb1.x", "c1", true),
             new Command.NodeUp(TestMachine.member(A, 1)),
             new Command.NodeRecovered(TestMachine.member(A, 1)),
             new Command.WriteInEpoch(

@@ -340,7 +340,7 @@ final class RoutingAndSessionWiring {
         cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
-        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newTransfer(loops), replicator);
+        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, components, failover.newTransfer(loops), replicator);
         domains.onRemoved(sessions.enforcer()::onDomainRemoved);
         domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);
@@ -586,7 +586,7 @@ final class RoutingAndSessionWiring {
     }
 
     DrainProgress remaining() {
-        return drainer.remaining(components.size());
+        return drainer.remaining();
     }
 
     /**

@@ -14,6 +14,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.component.ComponentDrainer;
+import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.replication.SessionReplicator;
@@ -21,6 +22,7 @@ import org.trestle.xmpp.replication.SessionTransfer;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PendingServiceRequests;
 import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamRedirector;
 
 /**
@@ -77,6 +79,7 @@ final class StreamDrainer {
     private final Timers timers;
     private final Endpoints endpoints;
     private final Sessions sessions;
+    private final Components components;
     private final SessionTransfer transfer;
     private final SessionReplicator replicator;
     private final Object lock = new Object();
@@ -104,12 +107,14 @@ final class StreamDrainer {
             Timers timers,
             Endpoints endpoints,
             Sessions sessions,
+            Components components,
             SessionTransfer transfer,
             SessionReplicator replicator) {
         this.cluster = cluster;
         this.timers = timers;
         this.endpoints = endpoints;
         this.sessions = sessions;
+        this.components = components;
         this.transfer = transfer;
         this.replicator = replicator;
         cluster.keepSessionsAfterFencing(true); // An earlier server of this process may have shut down.
@@ -135,7 +140,7 @@ final class StreamDrainer {
             componentDrainer = targets == null
                     ? null
                     : new ComponentDrainer(
-                            cluster, endpoints, timers, new StreamRedirector(targets::hasNodes, targets::forComponent));
+                            cluster, endpoints, components, timers, new StreamRedirector(targets::hasNodes, targets::forComponent));
             restart();
         }
     }
@@ -212,13 +217,14 @@ final class StreamDrainer {
      * are then accepted and redirected to the host that was given to that command.
      */
     private void updateAccepting() {
-        boolean components = otherNodes == null && shutdown == null;
-        String redirect = components && !transfer.isPossible() ? host : null;
-        boolean clients = components && (host == null || redirect != null);
+        boolean isStaying = otherNodes == null && shutdown == null;
+        String redirect = isStaying && !transfer.isPossible() ? host : null;
+        boolean clients = isStaying && (host == null || redirect != null);
         sessions.redirectTo(redirect);
-        if (clients != acceptsClients || components != acceptsComponents) {
+        components.setLeaving(!isStaying);
+        if (clients != acceptsClients || isStaying != acceptsComponents) {
             acceptsClients = clients;
-            acceptsComponents = components;
+            acceptsComponents = isStaying;
             onAcceptingChanged.run();
         }
     }
@@ -305,10 +311,12 @@ final class StreamDrainer {
             LOG.warn("the transfer did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;
         }
+        // The components go last, so that they get what the sessions of this node have sent.
         return endpoints.all().stream().noneMatch(Endpoint::hasFinalInput)
                 && !transfer.isInProgress()
                 && !replicator.hasUnreplicatedOwedStanzas()
-                && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll());
+                && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll())
+                && components.interruptPlain(StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, XmppServer.STOPPING));
     }
 
     private int count(Predicate<ClientSession> filter) {
@@ -318,14 +326,14 @@ final class StreamDrainer {
     }
 
     /** Returns the sessions, component connections and replication work that still depend on this node. */
-    DrainProgress remaining(int components) {
+    DrainProgress remaining() {
         synchronized (lock) {
             if (!isActive()) {
-                return new DrainProgress(sessions.size(), components, null, false);
+                return new DrainProgress(sessions.size(), components.size(), null, false);
             }
             return new DrainProgress(
                     sessions.size() + transfer.orphanedCount(),
-                    components,
+                    components.size(),
                     componentDrainer == null ? null : componentDrainer.moving(),
                     cluster.serving()
                             && (transfer.isInProgress() || !cluster.standbys().isDispensable()));

@@ -55,7 +55,7 @@ public final class XmppServer {
     public static final Duration TRANSFER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT;
 
     private static final Logger LOG = LoggerFactory.getLogger(XmppServer.class);
-    private static final String STOPPING = "this node is being stopped; connect to another node";
+    static final String STOPPING = "this node is being stopped; connect to another node";
 
     private final Cluster cluster;
     private final Timers timers;

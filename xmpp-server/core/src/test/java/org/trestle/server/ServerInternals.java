@@ -60,6 +60,11 @@ public final class ServerInternals {
         core.drainer().drainClients(host);
     }
 
+    /** Begins a graceful stop, after which the server can be closed. */
+    public CompletionStage<Void> transferForShutdown() {
+        return core.drainer().transferForShutdown();
+    }
+
     public Router router() {
         return core.router();
     }

@@ -64,6 +64,12 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     /** Why the connector's program has gone, or null unless the connector has released its lease. */
     private @Nullable String releaseReason;
 
+    /** Whether the handshake has succeeded. */
+    private boolean isAccepted;
+
+    /** Whether this node has ended the connection, or is about to, for a reason that is not the component's. */
+    private volatile boolean isInterrupted;
+
     private boolean disconnected;
     private boolean finished;
     private boolean removedFromDirectory;
@@ -98,6 +104,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     }
 
     ComponentHandshakeResult accepted(NodeId self, long index, boolean withLease, @Nullable PingHabit poolsPings) {
+        isAccepted = true;
         hasLease = withLease;
         ConnectorAcknowledgements acks = connector;
         return acks == null
@@ -148,6 +155,29 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         if (connector != null && connector.isHandshakeAnswered()) {
             checkConnector();
         }
+    }
+
+    /** Records that this node is ending the connection. Returns false if it has begun to, or the connection has ended. Thread-safe. */
+    boolean markInterrupted() {
+        boolean isFirst = !isInterrupted && !isClosed();
+        if (isFirst) {
+            isInterrupted = true;
+        }
+        return isFirst;
+    }
+
+    /** Returns whether the end of this connection does not show that the component's program has ended. */
+    boolean isExpectedBack() {
+        return isInterrupted || !isAccepted;
+    }
+
+    /** A load balancer may cut its connections to a node that has closed its port. */
+    @Override
+    public void broken() {
+        if (components.isLeaving()) {
+            markInterrupted();
+        }
+        closed();
     }
 
     boolean releasesLease() {
@@ -378,7 +408,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
      * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #closeGracefully}.
      * Thread-safe.
      */
-    void closeAfterDrain(StreamError error) {
+    void closeAfterRemoval(StreamError error) {
         onLoop(() -> {
             closeGracefully(error);
             removedFromDirectory = true;

@@ -5,7 +5,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,23 +27,20 @@ public final class ComponentDrainer {
      * other node from blocking the drain.
      */
     private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(10);
-    /**
-     * The delay between removing a connection from the session directory and closing it. It lets stanzas arrive that
-     * other nodes routed to the connection before they saw the removal.
-     */
-    private static final Duration IN_FLIGHT_GRACE = Duration.ofMillis(100);
 
     private final Cluster cluster;
     private final Endpoints endpoints;
+    private final Components components;
     private final Timers timers;
     private final StreamRedirector redirector;
     private final Set<String> redirected = new HashSet<>();
     private volatile @Nullable String moving;
     private long redirectedAtNanos;
 
-    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Timers timers, StreamRedirector redirector) {
+    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Components components, Timers timers, StreamRedirector redirector) {
         this.cluster = cluster;
         this.endpoints = endpoints;
+        this.components = components;
         this.timers = timers;
         this.redirector = redirector;
     }
@@ -115,14 +111,8 @@ public final class ComponentDrainer {
         return null;
     }
 
-    /** Removes the connection from the directory so that no node routes to it, and then ends its stream. */
     private void redirect(ComponentConnection connection) {
-        String domain = connection.address().domain();
-        LOG.info("component={} is being redirected to another node", domain);
-        CompletionStage<Void> removed = cluster.directory()
-                .detach(domain, connection.id())
-                .thenCompose(done -> cluster.tables().awaitAppliedEverywhere());
-        removed.whenComplete((done, failed) -> timers.after(
-                IN_FLIGHT_GRACE, () -> connection.closeAfterDrain(redirector.next(connection.connectionPeer()))));
+        LOG.info("component={} is being redirected to another node", connection.address());
+        components.interrupt(connection, () -> redirector.next(connection.connectionPeer()));
     }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,6 +72,13 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private static final Set<StreamError.Condition> LASTING_REFUSALS =
             Set.of(StreamError.Condition.POLICY_VIOLATION, StreamError.Condition.RESOURCE_CONSTRAINT);
 
+    /**
+     * The delay between removing a connection from the session directory and closing it. It lets stanzas arrive that
+     * nodes routed to the connection before they saw the removal, and lets the component answer them. Libraries discard their unsent
+     * output when they read the end of the stream.
+     */
+    private static final Duration IN_FLIGHT_TIME = Duration.ofMillis(100);
+
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
 
     private final Cluster cluster;
@@ -95,6 +103,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final AtomicInteger count = new AtomicInteger();
     private final Map<String, Disconnect> lastDisconnects = new ConcurrentHashMap<>();
     private volatile boolean open = true;
+    private volatile boolean isLeaving;
 
     public Components(
             Cluster cluster,
@@ -484,17 +493,20 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     private void detach(ComponentConnection connection) {
         String domain = connection.address().domain();
+        ClusterSessionDirectory directory = cluster.directory();
+        boolean isExpectedBack = connection.isExpectedBack();
         unbinds.unbind(
                 connection.id(),
-                () -> cluster.directory()
-                        .detach(domain, connection.id())
+                () -> (isExpectedBack
+                                ? directory.interrupt(domain, connection.id())
+                                : directory.detach(domain, connection.id()))
                         .thenCompose(done -> cluster.tables().awaitAppliedEverywhere())
                         .thenRun(connection::removedFromDirectory));
     }
 
     private void onDetached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         Endpoint endpoint = endpoints.get(attachment.connection());
-        if (endpoint != null && cause != ClusterSessionDirectory.Cause.CLOSED) {
+        if (endpoint != null && cause == ClusterSessionDirectory.Cause.NODE_LOST) {
             endpoint.close(StreamError.of(
                     StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster declared this node lost; connect again"));
         }
@@ -551,11 +563,50 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
     }
 
-    /** Ends all connections with this error. */
+    /** Records whether this node refuses components because it is draining or stopping. */
+    public void setLeaving(boolean now) {
+        isLeaving = now;
+    }
+
+    boolean isLeaving() {
+        return isLeaving;
+    }
+
+    /**
+     * Ends a connection without losing a stanza in either direction, and gives its component a grace period to connect again. The
+     * connection first leaves the directory, so that no node routes to it. A repeated call has no effect. Thread-safe.
+     */
+    void interrupt(ComponentConnection connection, Supplier<StreamError> error) {
+        if (connection.markInterrupted()) {
+            cluster.directory()
+                    .interrupt(connection.address().domain(), connection.id())
+                    .thenCompose(done -> cluster.tables().awaitAppliedEverywhere())
+                    .whenComplete((done, failed) ->
+                            context.timers().after(IN_FLIGHT_TIME, () -> connection.closeAfterRemoval(error.get())));
+        }
+    }
+
+    /**
+     * {@linkplain #interrupt Interrupts} the connections whose peers would not resend the stanzas in flight. Returns whether all of
+     * them have closed. Thread-safe.
+     */
+    public boolean interruptPlain(StreamError error) {
+        boolean haveClosed = true;
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection connection && !connection.resendsUnacknowledged()) {
+                interrupt(connection, () -> error);
+                haveClosed = false;
+            }
+        }
+        return haveClosed;
+    }
+
+    /** Ends all connections at once, because this node no longer serves. Their components get a grace period. */
     public void endAll(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
-            if (endpoint instanceof ComponentConnection) {
-                endpoint.close(error);
+            if (endpoint instanceof ComponentConnection connection) {
+                connection.markInterrupted();
+                connection.close(error);
             }
         }
     }

@@ -142,17 +142,6 @@ public final class Endpoints {
         return byId.get(id);
     }
 
-    /** Returns an open connection of a component, or null if this node has none. */
-    public @Nullable Endpoint ofComponent(String domain) {
-        String audience = Endpoint.COMPONENT_AUDIENCE + domain;
-        for (Endpoint endpoint : components) {
-            if (endpoint.isOpen() && endpoint.audience().equals(audience)) {
-                return endpoint;
-            }
-        }
-        return null;
-    }
-
     Stream<Endpoint> components() {
         return components.stream();
     }

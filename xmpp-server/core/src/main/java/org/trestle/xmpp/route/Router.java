@@ -96,7 +96,6 @@ public final class Router implements StanzaRouter {
     private final DeliveryPaths paths;
     private final ListenerRegistration subscription;
     private final ListenerRegistration bufferSubscription;
-    private final ListenerRegistration servingSubscription;
     private final ListenerRegistration leaseSubscription;
 
     /**
@@ -183,7 +182,8 @@ public final class Router implements StanzaRouter {
                 this::reroute);
         carbons = new CarbonRouting(directory, hooks, delivery);
         accounts = new AccountRouter(directory, delivery, carbons, services, hooks, bounces, meters);
-        components = new ComponentRouter(dependencies, link, delivery, requests, bounces, meters);
+        components =
+                new ComponentRouter(dependencies, presenceTracker.awaited(), link, delivery, requests, bounces, meters);
         dependencies
                 .handover()
                 .setRouting(new HandoverRouting(
@@ -223,11 +223,11 @@ public final class Router implements StanzaRouter {
                 services,
                 hooks);
         subscription = directory.listen(presenceTracker.ends());
+        presenceTracker.ends().awaitInterruptedComponents();
         leaseSubscription = dependencies
                 .delivery()
                 .leases()
                 .onEnded((address, session) -> presenceTracker.ends().onLeaseEnded(address));
-        servingSubscription = dependencies.cluster().onServing(presenceTracker.ends()::onServingChanged);
         bufferSubscription = directory.listen(failoverBuffer);
         bus = dependencies.cluster().bus();
         bus.onReturned(this::handleReturned);
@@ -599,7 +599,6 @@ public final class Router implements StanzaRouter {
         fence.close();
         deletedAccounts.close();
         bufferSubscription.close();
-        servingSubscription.close();
         leaseSubscription.close();
         logDispatcher.close();
     }

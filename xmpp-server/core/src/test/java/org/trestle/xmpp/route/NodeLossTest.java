@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +66,7 @@ final class NodeLossTest {
         assertEquals(3, cluster.node(1).directory.size() - 1, "alice, carol, dave: not declared lost yet");
 
         cluster.declareLost(cluster.node(0));
-        bob.expectPresences(Presence.Type.UNAVAILABLE, alice.jid, carol.jid, Jid.of("room@cb2.trestle.test/x"));
+        bob.expectPresences(Presence.Type.UNAVAILABLE, alice.jid, carol.jid);
         bob.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, alice.jid.toString());
         assertEquals(
                 Jid.of("room@cb1.trestle.test/alice"),
@@ -75,6 +76,9 @@ final class NodeLossTest {
         dave.expectNothing();
         bob.chat(alice.jid, "are you there?");
         bob.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, alice.jid.toString());
+
+        cluster.timers.advance(Duration.ofSeconds(11)); // The grace period of the lost node's bridge ends.
+        bob.expectPresence(Presence.Type.UNAVAILABLE, Jid.of("room@cb2.trestle.test/x"));
     }
 
     @Test

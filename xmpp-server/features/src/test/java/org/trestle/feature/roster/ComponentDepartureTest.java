@@ -313,6 +313,7 @@ final class ComponentDepartureTest extends PictureFixture {
         pass(3);
         awaitAvailable(bridge, Map.of(returner, "in the call"));
         loseNode(0);
+        pass(11); // The other component's grace period ends.
         awaitAvailable(bridge, Map.of());
     }
 

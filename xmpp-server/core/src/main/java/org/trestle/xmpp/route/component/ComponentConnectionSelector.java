@@ -14,22 +14,23 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.delivery.AwaitedComponents;
 
 /** Knows which connections of a component can get stanzas, and whether a component without one is expected back. Thread-safe. */
 final class ComponentConnectionSelector {
     private static final Logger LOG = LoggerFactory.getLogger(ComponentConnectionSelector.class);
-    private static final int RECONNECT_TIMEOUT_SECONDS = 10;
+
+    /** How long the node of a removed connection may take to report whether its component is expected back. */
+    private static final int LEAVING_TIMEOUT_SECONDS = 10;
 
     /** How long a closed connection is remembered. This node's directory may still list it, if it applies the log late. */
     private static final int CLOSED_RETENTION_SECONDS = 30;
 
     private final Cluster cluster;
     private final ConnectorLeases leases;
+    private final AwaitedComponents awaited;
     private final Endpoints endpoints;
     private final RouteMeters meters;
-
-    /** The components that are expected to reconnect, with the seconds left to do so. */
-    private final Map<String, Integer> reconnecting = new ConcurrentHashMap<>();
 
     /** The connections that have left the directory for a reason that is not known yet, with the seconds left to learn it. */
     private final Map<ComponentConnectionEntry, Integer> leaving = new ConcurrentHashMap<>();
@@ -40,23 +41,22 @@ final class ComponentConnectionSelector {
     /** For each component, the number of stanzas that were returned since the last log message. */
     private final Map<String, Integer> bouncedCounts = new ConcurrentHashMap<>();
 
-    ComponentConnectionSelector(Cluster cluster, ConnectorLeases leases, Endpoints endpoints, RouteMeters meters) {
+    ComponentConnectionSelector(
+            Cluster cluster,
+            ConnectorLeases leases,
+            AwaitedComponents awaited,
+            Endpoints endpoints,
+            RouteMeters meters) {
         this.cluster = cluster;
         this.leases = leases;
+        this.awaited = awaited;
         this.endpoints = endpoints;
         this.meters = meters;
     }
 
-    /**
-     * Returns the connections to try, newest first. If the directory lists none, that is a connection on this node which is
-     * being drained and is still open.
-     */
+    /** Returns the connections to try, newest first. */
     List<ComponentConnectionEntry> of(String domain) {
         List<ComponentConnectionEntry> listed = cluster.directory().attachments(domain);
-        Endpoint draining = listed.isEmpty() && mayReconnect(domain) ? endpoints.ofComponent(domain) : null;
-        if (draining != null) {
-            return List.of(new ComponentConnectionEntry(domain, cluster.self(), draining.id(), 0));
-        }
         return closed.isEmpty()
                 ? listed
                 : listed.stream().filter(each -> !isClosed(each)).toList();
@@ -100,7 +100,7 @@ final class ComponentConnectionSelector {
 
     /** Waits until the node of a removed connection reports it closed. By then it has said whether the component is expected back. */
     void leaves(ComponentConnectionEntry connection) {
-        leaving.put(connection, RECONNECT_TIMEOUT_SECONDS);
+        leaving.put(connection, LEAVING_TIMEOUT_SECONDS);
         if (isClosed(connection)) {
             leaving.remove(connection);
         }
@@ -112,16 +112,15 @@ final class ComponentConnectionSelector {
     }
 
     boolean isReconnecting(String domain) {
-        return reconnecting.containsKey(domain) || leases.hasLease(domain, Lease::isInUse);
+        return awaited.contains(domain) || leases.hasLease(domain, Lease::isInUse);
     }
 
     /** Starts to wait for a component that has lost a connection. */
     void expectReconnect(String domain) {
-        reconnecting.put(domain, RECONNECT_TIMEOUT_SECONDS);
+        awaited.expectReconnect(domain);
     }
 
     void reconnected(String domain) {
-        reconnecting.remove(domain);
         leaving.keySet().removeIf(each -> each.domain().equals(domain));
     }
 
@@ -140,7 +139,6 @@ final class ComponentConnectionSelector {
                     domain,
                     bouncedCounts.remove(domain));
         }
-        countDown(reconnecting);
         countDown(leaving);
         countDown(closed);
     }

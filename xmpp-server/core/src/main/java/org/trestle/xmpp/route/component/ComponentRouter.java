@@ -31,6 +31,7 @@ import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.QueueSequence;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
+import org.trestle.xmpp.route.delivery.AwaitedComponents;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
@@ -57,6 +58,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
 
     public ComponentRouter(
             RouterDependencies parts,
+            AwaitedComponents awaited,
             RoutingFrameSender link,
             StanzaDispatcher delivery,
             OpenRequestTracker requests,
@@ -67,7 +69,8 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
         this.link = link;
         draining = new DrainingNodes(cluster.tables());
         receipts = new ComponentDeliveryAckSender(link, parts.timers());
-        connections = new ComponentConnectionSelector(cluster, parts.delivery().leases(), parts.endpoints(), meters);
+        connections =
+                new ComponentConnectionSelector(cluster, parts.delivery().leases(), awaited, parts.endpoints(), meters);
         transfers = new ComponentTransfers(link, delivery);
         services = new ComponentQueue.Services(
                 connections,
@@ -92,8 +95,6 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
                     }
                 }),
                 parts.delivery().leases().onEnded((address, session) -> advanceQueues()));
-        // A component may have lost its connection with this node's previous process.
-        cluster.directory().disconnectedComponents().forEach(connections::expectReconnect);
     }
 
     /** Routes a stanza to a component. The work runs on the sender's event loop, which keeps its stanzas in order. */

@@ -18,7 +18,7 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
  * @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself
  */
 record PresenceSenders(
-        RouterDependencies node, AwaitedConnectors awaited, Predicate<String> isRemote, Predicate<Jid> isComponent) {
+        RouterDependencies node, AwaitedComponents awaited, Predicate<String> isRemote, Predicate<Jid> isComponent) {
     /** The envelope names the session even if the presence has been rerouted, and no longer has a source. */
     PresenceSenderIdentity of(Envelope envelope) {
         Jid from = Objects.requireNonNull(envelope.stanza().from());
@@ -50,7 +50,7 @@ record PresenceSenders(
             return node.handover().isValid(from.jid(), from.session());
         }
         if (!isAccount(from.jid())) {
-            return isConnectedOrLeased(domain) || awaited.contains(domain);
+            return isConnectedOrLeased(domain) || awaited.isInGracePeriod(domain);
         }
         return !(from.jid() instanceof FullJid) || sessionOf(from) != null;
     }

@@ -56,7 +56,7 @@ public final class PresenceTracker {
         budget = new ResourceBudget(
                 SessionBudgets.PRESENCE_TRACKING, node.limits().memory().presence(), node.registry());
         index = new DeliveredPresenceIndex(maxEntries, budget);
-        senders = new PresenceSenders(node, new AwaitedConnectors(), isRemote, isComponent);
+        senders = new PresenceSenders(node, new AwaitedComponents(), isRemote, isComponent);
         recorder = new PresenceRecorder(index, senders, meters, from -> ends().announceEnd(from, true, null));
         refresher = new PresenceRefreshScheduler(senders, subscriptions, router);
         Consumer<Envelope> toComponent = departure -> unavailableSender.accept(null, departure);
@@ -91,6 +91,10 @@ public final class PresenceTracker {
 
     public ComponentPresenceTracker components() {
         return components;
+    }
+
+    public AwaitedComponents awaited() {
+        return senders.awaited();
     }
 
     public SenderEndListener ends() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
@@ -13,6 +14,7 @@ import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.BridgeInstances;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.LeaseAddress;
+import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 
@@ -67,7 +69,7 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
     @Override
     public void attached(ComponentConnectionEntry connection) {
         announcer.connectionChanged(connection.domain());
-        if (senders.awaited().remove(connection.domain()) && !ConnectorSessions.isConnector(connection)) {
+        if (senders.awaited().onConnected(connection)) {
             onComponentEnded(connection.domain());
         }
         components.shareWith(connection);
@@ -80,9 +82,28 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
         ConnectorLeases leases = senders.node().delivery().leases();
         String session = ConnectorSessions.sessionOf(domain, connection.connection());
         boolean hasLostLease = leases.of(domain, session).wasHeldBy(session);
-        if (!senders.isConnectedOrLeased(domain)
-                && (hasLostLease || !senders.awaited().await(connection, cause))) {
+        if (senders.isConnectedOrLeased(domain)) {
+            return;
+        }
+        if (!hasLostLease && isEndedByCluster(connection, cause)) {
+            senders.awaited().beginGracePeriod(domain, connection);
+        } else {
             onComponentEnded(domain);
+        }
+    }
+
+    /** Until all nodes are upgraded, the log does not say who has closed a connection, and a drain is the best evidence. */
+    private boolean isEndedByCluster(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
+        Cluster cluster = senders.node().cluster();
+        return cause != ClusterSessionDirectory.Cause.CLOSED
+                || (cluster.level() < Cluster.LEVEL_COMPONENT_GRACE
+                        && new DrainingNodes(cluster.tables()).contains(connection.node()));
+    }
+
+    /** Awaits the components whose last connection was ended before this listener existed, perhaps with this node's previous process. */
+    public void awaitInterruptedComponents() {
+        for (String domain : senders.node().cluster().directory().interruptedComponents()) {
+            senders.awaited().beginGracePeriod(domain, null);
         }
     }
 
@@ -93,12 +114,6 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
                 && senders.node().cluster().directory().active(domain) == null
                 && !(LeaseAddress.isInPool(address) && senders.isConnectedOrLeased(domain))) {
             onComponentEnded(domain);
-        }
-    }
-
-    public void onServingChanged(boolean isServing) {
-        if (!isServing) {
-            senders.awaited().onQuorumLost();
         }
     }
 
