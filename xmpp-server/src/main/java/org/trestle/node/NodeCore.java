@@ -243,6 +243,7 @@ final class NodeCore {
                 config.node().sharedPort(),
                 config.listen().shared(),
                 runtime.floatingAddresses::query,
+                host -> services.keys.keys().covers(host),
                 timers));
         return new DrainCapability.Parts(
                 drain,

@@ -640,6 +640,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 0,
                 0,
                 () -> CompletableFuture.completedFuture(FloatingAddresses.NONE),
+                host -> true,
                 new FrozenTimers()));
         SiteDrain siteDrain = new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),

@@ -18,6 +18,10 @@ public interface RedirectTargets {
     /** Returns the addresses to which this client may be redirected. */
     List<String> forClient(ConnectionPeer client);
 
-    /** Returns the addresses to which this component may be redirected. */
-    List<String> forComponent(ConnectionPeer component);
+    /**
+     * Returns the addresses to which this component may be redirected.
+     *
+     * @param verifiesHost whether the component may check that a node's certificate is valid for the host in the redirect
+     */
+    List<String> forComponent(ConnectionPeer component, boolean verifiesHost);
 }

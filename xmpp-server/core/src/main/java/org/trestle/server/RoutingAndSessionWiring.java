@@ -340,7 +340,8 @@ final class RoutingAndSessionWiring {
         cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
-        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, components, failover.newTransfer(loops), replicator);
+        drainer = new StreamDrainer(
+                cluster, timers, endpoints, sessions, components, failover.newTransfer(loops), replicator);
         domains.onRemoved(sessions.enforcer()::onDomainRemoved);
         domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);

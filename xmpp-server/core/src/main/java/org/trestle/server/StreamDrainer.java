@@ -140,7 +140,7 @@ final class StreamDrainer {
             componentDrainer = targets == null
                     ? null
                     : new ComponentDrainer(
-                            cluster, endpoints, components, timers, new StreamRedirector(targets::hasNodes, targets::forComponent));
+                            cluster, endpoints, components, timers, targets::hasNodes, targets::forComponent);
             restart();
         }
     }
@@ -316,7 +316,8 @@ final class StreamDrainer {
                 && !transfer.isInProgress()
                 && !replicator.hasUnreplicatedOwedStanzas()
                 && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll())
-                && components.interruptPlain(StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, XmppServer.STOPPING));
+                && components.interruptPlain(
+                        StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, XmppServer.STOPPING));
     }
 
     private int count(Predicate<ClientSession> filter) {

@@ -29,7 +29,7 @@ public abstract class StreamDrainerFixture {
         }
 
         @Override
-        public List<String> forComponent(ConnectionPeer component) {
+        public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
             return List.of("node2:5223", "node3:5223");
         }
     };

@@ -5,12 +5,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.stream.StreamRedirector;
@@ -32,17 +35,26 @@ public final class ComponentDrainer {
     private final Endpoints endpoints;
     private final Components components;
     private final Timers timers;
-    private final StreamRedirector redirector;
+    private final StreamRedirector toAnyHost;
+    private final StreamRedirector toCertifiedHost;
     private final Set<String> redirected = new HashSet<>();
     private volatile @Nullable String moving;
     private long redirectedAtNanos;
 
-    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Components components, Timers timers, StreamRedirector redirector) {
+    /** @param hosts returns the destinations for a peer, given whether it may verify their certificates for their names */
+    public ComponentDrainer(
+            Cluster cluster,
+            Endpoints endpoints,
+            Components components,
+            Timers timers,
+            BooleanSupplier hasTargets,
+            BiFunction<ConnectionPeer, Boolean, List<String>> hosts) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.components = components;
         this.timers = timers;
-        this.redirector = redirector;
+        this.toAnyHost = new StreamRedirector(hasTargets, peer -> hosts.apply(peer, false));
+        this.toCertifiedHost = new StreamRedirector(hasTargets, peer -> hosts.apply(peer, true));
     }
 
     /** Returns the redirected component that has not reached another node yet, or null. Thread-safe. */
@@ -69,7 +81,7 @@ public final class ComponentDrainer {
             }
             moving = null;
         }
-        ComponentConnection next = redirector.hasTargets() ? next() : null;
+        ComponentConnection next = toAnyHost.hasTargets() ? next() : null;
         if (next != null) {
             String domain = next.address().domain();
             redirected.add(domain);
@@ -113,6 +125,9 @@ public final class ComponentDrainer {
 
     private void redirect(ComponentConnection connection) {
         LOG.info("component={} is being redirected to another node", connection.address());
+        // A connector trusts the nodes by the cluster's domain or CA, whichever address it dials.
+        StreamRedirector redirector =
+                connection.stream().secured() && !connection.resendsUnacknowledged() ? toCertifiedHost : toAnyHost;
         components.interrupt(connection, () -> redirector.next(connection.connectionPeer()));
     }
 }

@@ -45,7 +45,7 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         }
 
         @Override
-        public List<String> forComponent(ConnectionPeer component) {
+        public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
             return List.of();
         }
     };
@@ -165,7 +165,8 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
     @Tag("slow")
     void aStopWaitsUntilTheBridgeHasClosed() throws Exception {
         beginCall(cluster.node(2));
-        CompletableFuture<Void> ready = leaving.internals().transferForShutdown().toCompletableFuture();
+        CompletableFuture<Void> ready =
+                leaving.internals().transferForShutdown().toCompletableFuture();
         cluster.settle();
         assertFalse(ready.isDone());
         bridge.chat(alice.jid, "in flight");
@@ -216,7 +217,8 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         beginCall(cluster.node(2));
         cluster.node(2).maxLevel = Cluster.LEVEL_COMPONENT_GRACE - 1;
         TestCluster.await(new DrainingNodes(leaving.tables).add(leaving.id, Instant.EPOCH));
-        TestCluster.await(leaving.directory.detach(OCCUPANT.domain(), bridge.endpoint().id()));
+        TestCluster.await(
+                leaving.directory.detach(OCCUPANT.domain(), bridge.endpoint().id()));
         pass(Duration.ofSeconds(9));
         alice.expectNothing();
     }

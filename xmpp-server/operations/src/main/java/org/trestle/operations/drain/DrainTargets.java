@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
@@ -38,6 +41,7 @@ final class DrainTargets implements RedirectTargets {
      *
      * @param componentPort this node's component port, which is also assumed for nodes that do not answer
      * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
+     * @param isCertified whether this node's certificate is valid for a host
      * @param acceptsClients whether this node accepts clients
      */
     DrainTargets(
@@ -47,6 +51,7 @@ final class DrainTargets implements RedirectTargets {
             int advertisedSharedPort,
             int sharedPort,
             Supplier<CompletionStage<FloatingAddresses>> floatingAddresses,
+            Predicate<String> isCertified,
             BooleanSupplier acceptsClients) {
         this.cluster = cluster;
         this.draining = draining;
@@ -58,8 +63,26 @@ final class DrainTargets implements RedirectTargets {
         clusterQuery.register(
                 RPC_SUBJECT,
                 () -> acceptsClients.getAsBoolean()
-                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(advertisedSharedPort)))
+                        ? List.of(List.of(
+                                Integer.toString(componentPort),
+                                Integer.toString(advertisedSharedPort),
+                                ownHosts().filter(isCertified).collect(Collectors.joining(" "))))
                         : List.of());
+    }
+
+    private Stream<String> ownHosts() {
+        return Stream.concat(
+                cluster.status().servers().stream()
+                        .filter(peer -> peer.id().equals(cluster.self()))
+                        .map(peer -> peer.client().host()),
+                Stream.ofNullable(publicNames.of(cluster.self())));
+    }
+
+    /** A node of release 1.6.0 does not report its hosts. Its public name is the one that the operator is told to certify. */
+    private List<String> certifiedHosts(Peer peer, @Nullable List<List<String>> update) {
+        return update == null || update.get(0).size() < 3
+                ? Stream.ofNullable(publicNames.of(peer.id())).toList()
+                : List.of(update.get(0).get(2).split(" "));
     }
 
     /** Asks the other nodes whether they accept clients and on which ports, and updates the redirect targets. */
@@ -79,7 +102,12 @@ final class DrainTargets implements RedirectTargets {
                 int open = update == null ? 0 : Integer.parseInt(update.get(0).get(1));
                 (Placement.isSameSite(site, peer.placement().site()) ? nearby : accepting)
                         .add(new RedirectTargetSelector.Target(
-                                peer.client(), publicNames.of(peer.id()), port, open, floating.of(peer.id())));
+                                peer.client(),
+                                publicNames.of(peer.id()),
+                                port,
+                                open,
+                                floating.of(peer.id()),
+                                certifiedHosts(peer, update)));
             }
         }
         nodes = new RedirectTargetSelector(
@@ -108,7 +136,7 @@ final class DrainTargets implements RedirectTargets {
     }
 
     @Override
-    public List<String> forComponent(ConnectionPeer component) {
-        return nodes.forComponent(component);
+    public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
+        return nodes.forComponent(component, verifiesHost);
     }
 }

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,7 +64,11 @@ public final class NodeDrain {
     /** Whether an operator has drained this node by itself, so that the drain outlasts that of its site. */
     private volatile boolean requested;
 
-    /** The services to drain, and this node's ports. */
+    /**
+     * The services to drain, and this node's ports.
+     *
+     * @param isCertified whether this node's certificate is valid for a host
+     */
     public record Dependencies(
             Cluster cluster,
             XmppAdminOperations xmpp,
@@ -72,6 +77,7 @@ public final class NodeDrain {
             int advertisedSharedPort,
             int sharedPort,
             Supplier<CompletionStage<FloatingAddresses>> floatingAddresses,
+            Predicate<String> isCertified,
             Timers timers) {}
 
     public NodeDrain(Dependencies dependencies) {
@@ -85,6 +91,7 @@ public final class NodeDrain {
                 dependencies.advertisedSharedPort(),
                 dependencies.sharedPort(),
                 dependencies.floatingAddresses(),
+                dependencies.isCertified(),
                 () -> !on
                         && dependencies.cluster().serving()
                         && dependencies.xmpp().status().running());

@@ -30,13 +30,15 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> f
      * @param client the node's own address, with its advertised client port
      * @param sharedPort 0 if the node has none
      * @param floating the floating addresses that its host has now
+     * @param certified those of its names and addresses for which its certificate is valid
      */
     record Target(
             NodeAddress client,
             @Nullable String publicName,
             int componentPort,
             int sharedPort,
-            List<String> floating) {}
+            List<String> floating,
+            List<String> certified) {}
 
     @Override
     public boolean hasNodes() {
@@ -50,29 +52,33 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> f
     @Override
     public List<String> forClient(ConnectionPeer client) {
         boolean shared = sharedPort != 0 && client.server().getPort() == sharedPort;
-        List<String> preferred = shared ? publicAddresses(client, Target::sharedPort) : List.of();
+        List<String> preferred = shared ? publicAddresses(client, Target::sharedPort, false) : List.of();
         return preferred.isEmpty()
-                ? publicAddresses(client, node -> node.client().port())
+                ? publicAddresses(client, node -> node.client().port(), false)
                 : preferred;
     }
 
     /**
      * Returns the redirect addresses for a component. A component that has connected directly from an internal network
      * is sent to the nodes' own addresses, or to floating ones if it has used one, so that a power loss still resets its connection.
+     * A host that the component would reject is omitted (RFC 9525). Behind a load balancer that ends TLS, the certificate is not the node's.
      */
     @Override
-    public List<String> forComponent(ConnectionPeer component) {
+    public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
         boolean inside = component.path() == ConnectionPeer.Path.DIRECT && AddressScope.isInside(component);
+        boolean needsCertificate = verifiesHost && component.path() != ConnectionPeer.Path.TLS_BALANCER;
         List<String> own = targetsFor(component).stream()
                 .filter(node -> inside
                         && !AddressScope.isKubernetesService(node.client().host()))
-                .map(node -> new NodeAddress(
-                                floatingAddressFor(component, node)
-                                        .orElse(node.client().host()),
-                                node.componentPort())
-                        .toString())
+                .<String>mapMulti((node, addresses) -> {
+                    String host = floatingAddressFor(component, node)
+                            .orElse(node.client().host());
+                    if (!needsCertificate || node.certified().contains(host)) {
+                        addresses.accept(new NodeAddress(host, node.componentPort()).toString());
+                    }
+                })
                 .toList();
-        return own.isEmpty() ? publicAddresses(component, Target::componentPort) : own;
+        return own.isEmpty() ? publicAddresses(component, Target::componentPort, needsCertificate) : own;
     }
 
     /** Omits a node that has lost its floating address, because its public name may lead back to this node. */
@@ -98,14 +104,17 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> f
      * Returns the public names of the nodes with their ports. A peer that came through a load balancer is redirected to
      * the same port that it used on the load balancer, as reported by the PROXY header.
      */
-    private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port) {
+    private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port, boolean needsCertificate) {
         boolean balanced =
                 peer.path() != ConnectionPeer.Path.DIRECT && peer.server().getPort() != 0;
         return targetsFor(peer).stream()
                 .<String>mapMulti((node, addresses) -> {
                     String name = node.publicName();
                     int target = balanced ? peer.server().getPort() : port.applyAsInt(node);
-                    if (name != null && target != 0 && AddressScope.isUsable(name, peer)) {
+                    if (name != null
+                            && target != 0
+                            && AddressScope.isUsable(name, peer)
+                            && (!needsCertificate || node.certified().contains(name))) {
                         addresses.accept(new NodeAddress(name, target).toString());
                     }
                 })

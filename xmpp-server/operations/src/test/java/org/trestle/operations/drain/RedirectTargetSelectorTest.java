@@ -23,10 +23,10 @@ final class RedirectTargetSelectorTest {
                 new InetSocketAddress(address, 40000), new InetSocketAddress("10.0.0.1", port), path, null);
     }
 
-    private static RedirectTargetSelector nodes(String address, @Nullable String publicName) {
+    private static RedirectTargetSelector nodes(String address, @Nullable String publicName, String... certified) {
         return new RedirectTargetSelector(
                 List.of(new RedirectTargetSelector.Target(
-                        new NodeAddress(address, 5222), publicName, 5223, 443, List.of())),
+                        new NodeAddress(address, 5222), publicName, 5223, 443, List.of(), List.of(certified))),
                 443,
                 List.of());
     }
@@ -52,24 +52,46 @@ final class RedirectTargetSelectorTest {
 
     @Test
     void onlyInsideComponentsGetNodeAddresses() {
-        assertEquals(List.of("10.0.0.2:5223"), nodes("10.0.0.2", "b.example").forComponent(INSIDE));
-        assertEquals(List.of("b.example:5223"), nodes("10.0.0.2", "b.example").forComponent(OUTSIDE));
-        assertEquals(List.of(), nodes("10.0.0.2", null).forComponent(peer("10.0.0.77", 5223, Path.BALANCER)));
-        assertEquals(List.of(), nodes("trestle-1.trestle.default.svc", null).forComponent(INSIDE));
+        assertEquals(List.of("10.0.0.2:5223"), nodes("10.0.0.2", "b.example").forComponent(INSIDE, false));
+        assertEquals(List.of("b.example:5223"), nodes("10.0.0.2", "b.example").forComponent(OUTSIDE, false));
+        assertEquals(List.of(), nodes("10.0.0.2", null).forComponent(peer("10.0.0.77", 5223, Path.BALANCER), false));
+        assertEquals(List.of(), nodes("trestle-1.trestle.default.svc", null).forComponent(INSIDE, false));
+    }
+
+    @Test
+    void aComponentWithTlsGetsOnlyAHostThatTheCertificateCovers() {
+        assertEquals(
+                List.of("b.example:5223"),
+                nodes("10.0.0.2", "b.example", "b.example").forComponent(INSIDE, true));
+        assertEquals(
+                List.of("10.0.0.2:5223"),
+                nodes("10.0.0.2", "b.example", "10.0.0.2").forComponent(INSIDE, true));
+        assertEquals(List.of(), nodes("10.0.0.2", "b.example").forComponent(INSIDE, true));
+        assertEquals(List.of(), nodes("10.0.0.2", "b.example", "10.0.0.2").forComponent(OUTSIDE, true));
+        assertEquals(
+                List.of("b.example:5223"),
+                nodes("10.0.0.2", "b.example").forComponent(peer("10.0.0.77", 5223, Path.TLS_BALANCER), true));
     }
 
     @Test
     void aPeerOfAFloatingAddressIsSentToANodeThatHasOne() {
         List<RedirectTargetSelector.Target> others = List.of(
-                new RedirectTargetSelector.Target(new NodeAddress("10.0.0.2", 5222), "b.example", 5223, 443, List.of()),
                 new RedirectTargetSelector.Target(
-                        new NodeAddress("10.0.0.3", 5222), "c.example", 5223, 443, List.of("fd00::13", "10.0.0.13")));
+                        new NodeAddress("10.0.0.2", 5222), "b.example", 5223, 443, List.of(), List.of("b.example")),
+                new RedirectTargetSelector.Target(
+                        new NodeAddress("10.0.0.3", 5222),
+                        "c.example",
+                        5223,
+                        443,
+                        List.of("fd00::13", "10.0.0.13"),
+                        List.of("c.example")));
         RedirectTargetSelector floating = new RedirectTargetSelector(others, 443, List.of("10.0.0.1", "10.0.0.12"));
-        assertEquals(List.of("10.0.0.13:5223"), floating.forComponent(INSIDE));
+        assertEquals(List.of("10.0.0.13:5223"), floating.forComponent(INSIDE, false));
+        assertEquals(List.of("c.example:5223"), floating.forComponent(INSIDE, true));
         assertEquals(List.of("c.example:5222"), floating.forClient(OUTSIDE));
 
         RedirectTargetSelector fixed = new RedirectTargetSelector(others, 443, List.of("10.0.0.11"));
-        assertEquals(List.of("10.0.0.2:5223", "10.0.0.3:5223"), fixed.forComponent(INSIDE));
+        assertEquals(List.of("10.0.0.2:5223", "10.0.0.3:5223"), fixed.forComponent(INSIDE, false));
         assertEquals(List.of("b.example:5222", "c.example:5222"), fixed.forClient(OUTSIDE));
     }
 

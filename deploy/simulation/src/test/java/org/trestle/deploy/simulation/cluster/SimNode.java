@@ -273,7 +273,7 @@ public final class SimNode {
         }
 
         @Override
-        public List<String> forComponent(ConnectionPeer component) {
+        public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
             return List.of("other.test:5223");
         }
     }
