@@ -27,7 +27,7 @@ public final class ArchivePayload {
     public static Message decode(byte[] payload) {
         try {
             ByteBuf in = Unpooled.wrappedBuffer(payload);
-            if (in.readByte() == VERSION && StanzaCodec.read(in) instanceof Message message) {
+            if (in.readByte() == VERSION && StanzaCodec.translated(StanzaCodec.read(in)) instanceof Message message) {
                 return message;
             }
         } catch (IndexOutOfBoundsException truncated) {

@@ -66,7 +66,7 @@ final class PrivilegedStanzaHandler {
             case "groupchat" -> Message.Type.GROUPCHAT;
             default -> throw new StanzaErrorException(Condition.BAD_REQUEST, "the message has an invalid type");
         };
-        return new Message(type, to, user, inner.attribute("id"), wrapper.lang(), contentOf(inner));
+        return new Message(type, to, user, inner.attribute("id"), wrapper.lang(), Payload.translated(inner.children()));
     }
 
     /** Handles a {@code privileged_iq} request, which is addressed to the user. */
@@ -105,7 +105,7 @@ final class PrivilegedStanzaHandler {
                 user,
                 Objects.requireNonNullElse(inner.attribute("id"), wrapper.id()),
                 wrapper.lang(),
-                contentOf(inner));
+                Payload.translated(inner.children()));
         String objection = type.objection(
                 request, content, user, Objects.requireNonNull(wrapper.from()).domain());
         if (objection != null) {
@@ -139,14 +139,6 @@ final class PrivilegedStanzaHandler {
             }
         }
         throw new StanzaErrorException(Condition.BAD_REQUEST, "the privileged stanza contains no " + name);
-    }
-
-    private static Payload contentOf(Element stanza) {
-        return Payload.of(stanza.children().stream()
-                .map(child -> child.namespace().equals(Namespaces.COMPONENT)
-                        ? new Element(Namespaces.CLIENT, child.name(), child.attributes(), child.content())
-                        : child)
-                .toArray(Element[]::new));
     }
 
     private static @Nullable Jid address(Element stanza, String attribute) throws StanzaErrorException {

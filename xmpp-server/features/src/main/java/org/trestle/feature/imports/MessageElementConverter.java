@@ -43,7 +43,7 @@ public final class MessageElementConverter {
                 from,
                 element.attribute("id"),
                 element.attribute("lang", XML_NAMESPACE),
-                Payload.of(element.children().toArray(Element[]::new)));
+                Payload.translated(element.children()));
     }
 
     /**

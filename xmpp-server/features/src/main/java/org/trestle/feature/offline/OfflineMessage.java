@@ -131,7 +131,7 @@ record OfflineMessage(
         String id = text(in);
         String lang = text(in);
         SenderSequence sequence = (flags & SEQUENCED) == 0 ? null : new SenderSequence(in.readUTF(), in.readInt());
-        Message message = new Message(type, to, from, id, lang, Payload.of(in.readAllBytes()));
+        Message message = new Message(type, to, from, id, lang, Payload.translated(in.readAllBytes()));
         return new OfflineMessage(
                 message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0, (flags & ARCHIVED) != 0, sequence);
     }

@@ -160,7 +160,7 @@ final class RosterCodec {
     }
 
     private static SubscriptionStanzaPayload content(DataInputStream in) throws IOException {
-        return new SubscriptionStanzaPayload(null, null, Payload.of(block(in)));
+        return new SubscriptionStanzaPayload(null, null, Payload.translated(block(in)));
     }
 
     private static SubscriptionStanzaPayload named(DataInputStream in, @Nullable SubscriptionStanzaPayload before) {

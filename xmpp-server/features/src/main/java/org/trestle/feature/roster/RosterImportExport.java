@@ -163,7 +163,7 @@ public final class RosterImportExport {
     }
 
     private static Contact withRequest(Contact before, Element presence) {
-        Payload content = Payload.of(presence.children().toArray(Element[]::new));
+        Payload content = Payload.translated(presence.children());
         SubscriptionStanzaPayload request = content.bytes().length > LIMITS.request()
                 ? SubscriptionStanzaPayload.NOTHING
                 : new SubscriptionStanzaPayload(null, null, content);

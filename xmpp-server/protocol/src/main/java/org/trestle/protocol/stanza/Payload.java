@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.xml.ContentNamespace;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.ElementReader;
 import org.trestle.protocol.xml.Namespaces;
@@ -51,6 +52,19 @@ public final class Payload {
         Payload payload = new Payload(XmlWriter.bytes(list, Namespaces.CLIENT));
         payload.elements = new WeakReference<>(list);
         return payload;
+    }
+
+    /**
+     * Like {@link #of(byte[])}, for content that may declare a {@link ContentNamespace}. That includes stored content, because
+     * releases before 1.7.0 have kept it as it arrived.
+     */
+    public static Payload translated(byte[] wellFormed) {
+        return of(ContentNamespace.inherit(wellFormed));
+    }
+
+    /** Like {@link #translated(byte[])}, for the children of a stanza that was inside another element. */
+    public static Payload translated(List<Element> children) {
+        return translated(XmlWriter.bytes(children, Namespaces.CLIENT));
     }
 
     /** Returns the shared array, which must not be modified. */

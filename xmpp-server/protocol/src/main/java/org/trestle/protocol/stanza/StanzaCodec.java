@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.Varint;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.ContentNamespace;
 
 /**
  * The binary encoding of stanzas between nodes. It consists of one byte for the stanza's kind and type, one byte of
@@ -65,6 +66,14 @@ public final class StanzaCodec {
             throw new IllegalArgumentException("the sender is not a JID");
         }
         return stanza.withFrom(DomainJid.malformed(fromText));
+    }
+
+    /** Returns a stanza that an earlier release may have accepted, with {@linkplain Payload#translated(byte[]) translated} content. */
+    public static Stanza translated(Stanza stanza) {
+        byte[] content = ContentNamespace.inherit(stanza.payload());
+        return content.length == stanza.payload().length
+                ? stanza
+                : stanza(kindAndType(stanza), stanza.to(), stanza.from(), stanza.id(), stanza.lang(), Payload.of(content));
     }
 
     /** Reads the remaining bytes as a stanza's payload. */

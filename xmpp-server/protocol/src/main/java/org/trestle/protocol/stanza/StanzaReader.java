@@ -4,6 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.xml.ContentNamespace;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.StartTag;
@@ -157,16 +158,17 @@ public final class StanzaReader {
     }
 
     /**
-     * Returns the stanza's content, normally as its original bytes. If the stanza element uses a prefix and the default
+     * Returns the stanza's content, normally as its original bytes. The stanzas of all streams pass this method, which translates their
+     * {@link ContentNamespace}. If the stanza element uses a prefix and the default
      * namespace differs from its own (RFC 6120 4.8.4), the content is serialized again. The original bytes would have a
      * different meaning on another stream.
      */
     private static Payload payload(Token.Child child) {
         String content = child.tag().namespace();
         if (child.tag().defaultNamespace().equals(content)) {
-            return Payload.of(child.content());
+            return child.declaresContentNamespace() ? Payload.translated(child.content()) : Payload.of(child.content());
         }
         List<Element> elements = child.element().children();
-        return Payload.of(XmlWriter.bytes(elements, content));
+        return Payload.translated(XmlWriter.bytes(elements, content));
     }
 }

@@ -38,6 +38,7 @@ final class PrefixTracker {
     private int outside;
 
     private @Nullable List<Declaration> needed;
+    private boolean declaresContentNamespace;
 
     PrefixTracker(XmlLimits limits) {
         this.limits = limits;
@@ -62,6 +63,7 @@ final class PrefixTracker {
                     declareForStream(tag, in, i);
                 } else {
                     push(tag, base, i, level);
+                    declaresContentNamespace |= level > 0 && ContentNamespace.isDeclaredBy(tag, in, i);
                 }
             }
         }
@@ -123,6 +125,12 @@ final class PrefixTracker {
         size = 0;
         outside = 0;
         needed = null;
+        declaresContentNamespace = false;
+    }
+
+    /** Returns whether a descendant of the current first-level element declares a content namespace, or inherits a prefix for one. */
+    boolean declaresContentNamespace() {
+        return declaresContentNamespace;
     }
 
     /**
@@ -188,6 +196,7 @@ final class PrefixTracker {
         }
         known.add(new Declaration(prefix, namespace));
         needed = known;
+        declaresContentNamespace |= ContentNamespace.is(namespace);
     }
 
     /** Returns the namespace of a validated prefix. An empty prefix selects the default namespace. */

@@ -11,8 +11,9 @@ public sealed interface Token {
      *
      * @param content the original bytes between its tags, with inherited prefixes redeclared. They are valid inside any
      *     element whose default namespace is the tag's {@code defaultNamespace}. The array must not be modified.
+     * @param declaresContentNamespace whether the content declares a {@link ContentNamespace}, at any depth
      */
-    record Child(StartTag tag, byte[] content) implements Token {
+    record Child(StartTag tag, byte[] content, boolean declaresContentNamespace) implements Token {
 
         /** Parses the element into a tree. */
         public Element element() {

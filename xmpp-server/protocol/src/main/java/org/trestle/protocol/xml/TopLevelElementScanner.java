@@ -275,7 +275,7 @@ final class TopLevelElementScanner {
     Token.Child child(byte[] in, int base) {
         StartTag start = Objects.requireNonNull(startTag);
         if (contentTo == contentFrom) {
-            return new Token.Child(start, NO_CONTENT);
+            return new Token.Child(start, NO_CONTENT, false);
         }
         List<PrefixTracker.Declaration> needed = prefixes.needed();
         byte[] content = needed.isEmpty()
@@ -290,6 +290,6 @@ final class TopLevelElementScanner {
                                 needed,
                                 workspace().tag(),
                                 limits.maxBytes());
-        return new Token.Child(start, content);
+        return new Token.Child(start, content, prefixes.declaresContentNamespace());
     }
 }

@@ -28,9 +28,10 @@ final class InputBacklog {
      * @param token the token itself or, if {@code idAndContent} is not null, an earlier one with the same start tag and another ID
      * @param idAndContent the stanza's ID in UTF-8, followed by its content
      */
-    private record Entry(Token token, byte @Nullable [] idAndContent, int idBytes, int bytes) {
+    private record Entry(
+            Token token, byte @Nullable [] idAndContent, int idBytes, boolean declaresContentNamespace, int bytes) {
         Entry(Token token, int bytes) {
-            this(token, null, 0, bytes);
+            this(token, null, 0, false, bytes);
         }
 
         Token unpack() {
@@ -38,7 +39,8 @@ final class InputBacklog {
                 return token;
             }
             StartTag tag = withId(model.tag(), new String(idAndContent, 0, idBytes, StandardCharsets.UTF_8));
-            return new Token.Child(tag, Arrays.copyOfRange(idAndContent, idBytes, idAndContent.length));
+            return new Token.Child(
+                    tag, Arrays.copyOfRange(idAndContent, idBytes, idAndContent.length), declaresContentNamespace);
         }
     }
 
@@ -114,15 +116,15 @@ final class InputBacklog {
         if (previous != null && withId(previous, id).equals(tag)) {
             Entry last = entries.getLast();
             // A model has no content, which would otherwise stay in memory after its own stanza has been handled.
-            Token model = last.idAndContent == null ? new Token.Child(previous, new byte[0]) : last.token;
+            Token model = last.idAndContent == null ? new Token.Child(previous, new byte[0], false) : last.token;
             byte[] idBytes = id.getBytes(StandardCharsets.UTF_8);
             byte[] packed = Arrays.copyOf(idBytes, idBytes.length + child.content().length);
             System.arraycopy(child.content(), 0, packed, idBytes.length, child.content().length);
             // The size assumes that a repeated ID is shared, but this entry has its own copy.
-            return new Entry(model, packed, idBytes.length, size + idBytes.length);
+            return new Entry(model, packed, idBytes.length, child.declaresContentNamespace(), size + idBytes.length);
         }
         StartTag shared = new StartTag(tag.namespace(), tag.name(), List.of(attributes), tag.defaultNamespace());
-        return new Entry(new Token.Child(shared, child.content()), size);
+        return new Entry(new Token.Child(shared, child.content(), child.declaresContentNamespace()), size);
     }
 
     @Nullable

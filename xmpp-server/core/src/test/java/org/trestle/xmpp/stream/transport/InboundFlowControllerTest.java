@@ -152,7 +152,7 @@ final class InboundFlowControllerTest {
     }
 
     private static Token element(String name) {
-        return new Token.Child(new StartTag("", name, List.of(), ""), new byte[TOKEN_BYTES]);
+        return new Token.Child(new StartTag("", name, List.of(), ""), new byte[TOKEN_BYTES], false);
     }
 
     @BeforeEach

@@ -41,6 +41,7 @@ final class InputBacklogTest {
                 Token.Child actual = (Token.Child) backlog.poll();
                 assertEquals(expected.tag(), actual.tag());
                 assertArrayEquals(expected.content(), actual.content());
+                assertEquals(expected.declaresContentNamespace(), actual.declaresContentNamespace());
             }
         }
         assertNull(backlog.poll());
@@ -51,7 +52,7 @@ final class InputBacklogTest {
     void chargesEveryCopyOfARepeatedId() {
         StartTag tag = new StartTag("a", "message", List.of(new Attribute("id", "x".repeat(10_000))), "a");
         for (int i = 0; i < 10; i++) {
-            backlog.add(new Token.Child(tag, new byte[0]));
+            backlog.add(new Token.Child(tag, new byte[0], false));
         }
         assertTrue(backlog.bytes() >= 100_000, "charged bytes: " + backlog.bytes());
     }
@@ -70,7 +71,7 @@ final class InputBacklogTest {
         byte[] content = new byte[random.nextInt(4)];
         random.nextBytes(content);
         return new Token.Child(
-                new StartTag(usually("a", "b"), usually("message", "iq"), attributes, usually("a", "b")), content);
+                new StartTag(usually("a", "b"), usually("message", "iq"), attributes, usually("a", "b")), content, rarely());
     }
 
     private boolean rarely() {

@@ -16,7 +16,6 @@ import org.trestle.base.budget.Principal;
 import org.trestle.base.budget.Priority;
 import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.feature.federation.session.FederationMeters.Event;
-import org.trestle.feature.federation.stream.ContentNamespace;
 import org.trestle.feature.federation.stream.ServerConnection;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.FullJid;
@@ -300,9 +299,8 @@ final class InboundStanzaHandler {
             if (!hasValidAddresses(stanza.from(), stanza.to())) {
                 return;
             }
-            Stanza converted = ContentNamespace.inbound(stanza);
-            originalNumber = writer == null ? 0 : writer.add(converted, received + 1);
-            cost = route(converted, cost);
+            originalNumber = writer == null ? 0 : writer.add(stanza, received + 1);
+            cost = route(stanza, cost);
             originalNumber = 0;
         } else if (result instanceof StanzaParseResult.Refused refused) {
             Stanza reply = refused.reply();

@@ -38,6 +38,7 @@ import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.buffer.FairReader;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.protocol.xml.StartTag;
 import org.trestle.protocol.xml.Token;
@@ -263,7 +264,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     public void send(Stanza stanza) {
         if (isOpen()) {
-            output.stanza(ContentNamespace.outbound(stanza));
+            output.stanza(StanzaCodec.translated(stanza)); // A link's queue outlasts an upgrade.
         }
     }
 

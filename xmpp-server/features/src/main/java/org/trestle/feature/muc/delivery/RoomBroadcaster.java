@@ -322,7 +322,7 @@ public final class RoomBroadcaster {
                         subject.nick().isEmpty() ? live.address() : live.occupantJid(subject.nick()),
                         null,
                         null,
-                        Payload.of(subject.content()));
+                        Payload.translated(subject.content()));
     }
 
     /** Returns the presence of an existing occupant as it is sent to a joining occupant. */

@@ -7,6 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.protocol.stanza.Payload;
 
 /**
  * A row of a room's history: one event, followed by fields that only readers of the history need. A row may end after
@@ -87,7 +88,10 @@ public record HistoryEntry(
 
     public static HistoryEntry decode(byte[] row) {
         return RoomEvent.FORMAT.read(row, in -> {
-            GroupMessage message = (GroupMessage) RoomEvent.readAll(in).get(0);
+            GroupMessage stored = (GroupMessage) RoomEvent.readAll(in).get(0);
+            byte[] content = Payload.translated(stored.content()).bytes();
+            GroupMessage message = new GroupMessage(
+                    stored.nick(), stored.session(), stored.occupant(), stored.id(), stored.lang(), content, stored.at());
             if (in.available() == 0) {
                 return new HistoryEntry(message, "", false, null);
             }
