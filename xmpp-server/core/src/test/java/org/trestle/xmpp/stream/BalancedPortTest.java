@@ -117,7 +117,7 @@ final class BalancedPortTest {
     @Test
     void componentMayOmitTlsOnlyFromListedNetworks() throws Exception {
         ComponentSettings settings =
-                new ComponentSettings(List.of(IpNetwork.of("10.1.0.0/16")), StreamLimits.DEFAULT, loopback);
+                new ComponentSettings(List.of(IpNetwork.of("10.1.0.0/16")), StreamLimits.DEFAULT, loopback, 5222);
         TcpXmppStreamAcceptor port = ComponentPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();

@@ -122,7 +122,8 @@ public final class XmppSettingsFactory {
                 new ComponentSettings(
                         config.plainNetworks(),
                         streams(limits.components()),
-                        config.componentProxies().rules()),
+                        config.componentProxies().rules(),
+                        node.listen().client()),
                 clients,
                 components,
                 List::of,

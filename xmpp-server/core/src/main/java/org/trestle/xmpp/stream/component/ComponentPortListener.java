@@ -11,7 +11,6 @@ import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLifecycleHandler;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
 import org.trestle.xmpp.stream.transport.tcp.TcpXmppStreamAcceptor;
@@ -22,11 +21,6 @@ import org.trestle.xmpp.stream.transport.tcp.TlsHandlerFactory;
  * {@link ComponentSettings#plainFrom()}.
  */
 public final class ComponentPortListener {
-    private static final StreamError TLS_REQUIRED = StreamError.of(
-            StreamError.Condition.POLICY_VIOLATION,
-            "components from this address must use TLS; connect with TLS,"
-                    + " or ask the operator to allow this network without it");
-
     private ComponentPortListener() {}
 
     /**
@@ -80,22 +74,11 @@ public final class ComponentPortListener {
                 ticket,
                 tls,
                 host.logins(),
-                stream -> new ComponentProtocol(stream, host));
+                stream -> new ComponentProtocol(stream, host, settings.clientPort(), settings.allowsPlainFrom(peer)));
         connection
                 .channel()
                 .pipeline()
-                .addLast(new OptionalTlsDetector(() -> tls.handler(null), plain -> {
-                    if (!settings.allowsPlainFrom(peer)) {
-                        host.logins()
-                                .refused(
-                                        peer.client(),
-                                        null,
-                                        "tls-required",
-                                        "a component connected without TLS, which trestle.components.plain-networks does not "
-                                                + "allow from its address");
-                        handler.stream().close(TLS_REQUIRED);
-                    }
-                }))
+                .addLast(new OptionalTlsDetector(() -> tls.handler(null), plain -> {}))
                 .addLast(handler);
         return handler.stream();
     }

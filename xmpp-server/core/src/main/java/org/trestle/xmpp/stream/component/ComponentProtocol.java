@@ -24,26 +24,52 @@ final class ComponentProtocol implements StreamProtocolHandler {
     /** A gateway passes on what its contacts send, such as large pictures, and a disconnection would affect all its users. */
     private static final int MAX_STANZA_BYTES = 1 << 20;
 
+    private static final StreamError TLS_REQUIRED = StreamError.of(
+            StreamError.Condition.POLICY_VIOLATION,
+            "components from this address must use TLS; connect with TLS,"
+                    + " or ask the operator to allow this network without it");
+
     private final StreamLifecycleHandler stream;
     private final ComponentStreamBackend host;
+    private final int clientPort;
+    private final boolean allowsPlaintext;
 
     private @Nullable String domain;
+    private boolean isClient;
     private String content = Namespaces.COMPONENT;
     private StanzaReader reader = StanzaReader.ofComponent(null);
 
-    ComponentProtocol(StreamLifecycleHandler stream, ComponentStreamBackend host) {
+    ComponentProtocol(StreamLifecycleHandler stream, ComponentStreamBackend host, int clientPort, boolean allowsPlaintext) {
         this.stream = stream;
         this.host = host;
+        this.clientPort = clientPort;
+        this.allowsPlaintext = allowsPlaintext;
     }
 
     @Override
     public void header(StartTag tag) {
         String requested = ClientHeader.domain(tag.attribute("to"));
+        // Some components open their stream with the jabber:client namespace and expect it in the response. Only a
+        // client's header also has a version.
+        boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT);
+        if (asClients && tag.attribute("version") != null) {
+            isClient = true;
+            domain = requested;
+            refuseClient(ClientHeader.read(tag).from());
+            return;
+        }
+        if (!allowsPlaintext && !stream.secured()) {
+            host.logins()
+                    .refused(
+                            stream.peer(),
+                            null,
+                            "tls-required",
+                            "a component connected without TLS, which trestle.components.plain-networks does not "
+                                    + "allow from its address");
+            stream.close(TLS_REQUIRED);
+            return;
+        }
         domain = requested == null ? null : host.domainOf(requested);
-        // Some components open their stream with the jabber:client namespace and expect it in the response. Accept that
-        // namespace only if the header has no version attribute. A header with a version comes from an XMPP client,
-        // which is refused on this port.
-        boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
         content = asClients ? Namespaces.CLIENT : Namespaces.COMPONENT;
         StreamError error = ClientHeader.nameError(tag, content);
         if (error == null && requested == null) {
@@ -61,9 +87,18 @@ final class ComponentProtocol implements StreamProtocolHandler {
         stream.sendHeader(serverHeader(), null);
     }
 
+    private void refuseClient(@Nullable String address) {
+        String advice = "this port is for call bridges and other components; clients connect to port " + clientPort;
+        host.logins().refused(stream.peer(), address, "wrong-port", "a client has connected, but " + advice);
+        stream.close(StreamError.of(Condition.INVALID_NAMESPACE, advice));
+    }
+
+    /** A client gets the header that it expects, because it may not read the error otherwise. */
     @Override
     public ServerHeader serverHeader() {
-        return ServerHeader.toComponent(stream.id(), domain, content);
+        return isClient
+                ? ServerHeader.toClient(stream.id(), domain, null)
+                : ServerHeader.toComponent(stream.id(), domain, content);
     }
 
     @Override

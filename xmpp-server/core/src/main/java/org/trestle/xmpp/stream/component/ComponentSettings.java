@@ -11,8 +11,11 @@ import org.trestle.xmpp.stream.StreamLimits;
  *
  * @param plainFrom the networks, in addition to loopback, from which a component may connect without TLS
  * @param proxies the load balancers that send a PROXY protocol header to the component port
+ * @param clientPort the port that is named to a client which connects to the component port
  */
-public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits, ProxyProtocol proxies) {
+public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits, ProxyProtocol proxies, int clientPort) {
+    private static final int DEFAULT_CLIENT_PORT = 5222;
+
     public static final ComponentSettings DEFAULT = new ComponentSettings(List.of(), StreamLimits.DEFAULT);
 
     public ComponentSettings {
@@ -21,7 +24,7 @@ public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits, 
 
     /** Creates settings that accept no PROXY protocol header. */
     public ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits) {
-        this(plainFrom, limits, ProxyProtocol.none());
+        this(plainFrom, limits, ProxyProtocol.none(), DEFAULT_CLIENT_PORT);
     }
 
     /** Whether this peer may connect without TLS. */
