@@ -26,8 +26,11 @@ import org.trestle.xmpp.placement.AddressHome.Protection;
  * another instance. It is a mutable copy of a part of a row.
  */
 final class CallSettings {
-    /** The limit of the settings, and of a request. */
+    /** The limit of the configuration, and of a request. */
     static final int MAX_CHARS = 16 * 1024;
+
+    /** The limit of the JIDs that have affiliations. New members may fill only half of it, which leaves room for bans and removals. */
+    private static final int MAX_AFFILIATION_CHARS = 64 * 1024;
 
     private static final int MAX_FORMER_OWNERS = 8;
 
@@ -178,7 +181,9 @@ final class CallSettings {
             if (!affiliation.isEmpty() && takesEffect(rank, user, affiliation, isConfirmed)) {
                 editor = sender.toString();
                 hasGaps |= user == null;
-                if (user != null) {
+                if (user != null && isSurplusMember(user.bare().toString(), affiliation)) {
+                    isCreationSeen = false;
+                } else if (user != null) {
                     setAffiliation(user.bare().toString(), affiliation);
                     requested.add(user.bare().toString());
                 }
@@ -202,6 +207,16 @@ final class CallSettings {
         }
         // The record of an older room may lack its owners.
         return !isCreationSeen && (isConfirmed || (isOrdinary && affiliation.equals("outcast")));
+    }
+
+    /**
+     * Returns whether this is a new member for whom the record has no room. That is no gap, because an old copy of the room that lacks a
+     * member admits nobody wrongly. The record becomes incomplete instead, so the room moves only to an instance that has it in storage.
+     */
+    private boolean isSurplusMember(String account, String affiliation) {
+        return affiliation.equals("member")
+                && !affiliations.containsKey(account)
+                && affiliationChars() > MAX_AFFILIATION_CHARS / 2;
     }
 
     private int rankOf(Jid user) {
@@ -240,9 +255,7 @@ final class CallSettings {
     private void onAffiliation(String account, String affiliation, boolean keepsMembers) {
         boolean isKnown = affiliations.containsKey(account);
         boolean isNewMember = keepsMembers && !isKnown && affiliation.equals("member");
-        if (isNewMember && chars() > MAX_CHARS - MAX_CHARS / 4) {
-            // Members leave room for the bans. If they matter, the room now moves only to an instance that has it in
-            // storage.
+        if (isNewMember && isSurplusMember(account, affiliation)) {
             isCreationSeen &= !isOn(MEMBERS_ONLY);
         } else if (isNewMember
                 || Muc.rank(affiliation) > 0
@@ -253,16 +266,17 @@ final class CallSettings {
         }
     }
 
-    private int chars() {
-        return fields.values().stream()
-                        .mapToInt(each -> each.toString().length())
-                        .sum()
-                + affiliations.keySet().stream().mapToInt(String::length).sum();
+    private int fieldChars() {
+        return fields.values().stream().mapToInt(each -> each.toString().length()).sum();
+    }
+
+    private int affiliationChars() {
+        return affiliations.keySet().stream().mapToInt(String::length).sum();
     }
 
     /** A record with a gap keeps only an owner, and whether the room outlasts its call. */
     private void applyLimit() {
-        if (hasGaps || chars() > MAX_CHARS) {
+        if (hasGaps || fieldChars() > MAX_CHARS || affiliationChars() > MAX_AFFILIATION_CHARS) {
             hasGaps = true;
             boolean isDeclaredTemporary = isOff(PERSISTENT);
             outlastsCalls = isPersistent();
