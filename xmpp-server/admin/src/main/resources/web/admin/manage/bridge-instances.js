@@ -122,4 +122,4 @@ const showFailovers = (address, failovers) => detailsDialog(address, async () =>
  * @param {string} to
  */
 const switchOver = (name, to) => confirmAndRun({title: t('instances.switch.title', {name: to}), effect: t('effect.xmpp callbridge switch', {name}), submit: t('instances.switch'),
-  success: t('instances.switched', {name: to})}, 'xmpp callbridge switch', {name, to});
+  success: t('instances.switched', {name: to})}, 'xmpp callbridge switch', {name, to, force: true});

@@ -50,6 +50,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.OldSecretUsers;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.handover.CallParticipants;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
 import org.trestle.xmpp.handover.ProtectedRooms;
@@ -108,7 +109,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                         "xmpp callbridge switch",
                         "<name> [--to INSTANCE] [--wait TIME] [--force]",
                         "makes a standby instance active as soon as its program reacts, and ends the session of the active one; waits up to 12s;"
-                                + " --force: also if the handover removes participants",
+                                + " --force: also if that ends calls or removes participants",
                         BridgeInstanceCommands::switchOver),
                 CommandDefinition.change(
                         "xmpp callbridge retire-standby",
@@ -360,7 +361,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         boolean losesCalls = isComponent
                 && !callBridges.hasHandover(ComponentAddresses.presumedNameOf(address, callBridges::isComponent));
         HandoverConfirmation handover = new HandoverConfirmation(census);
-        String losses = losesCalls || request.has("--force") ? null : handover.foreseeableLosses();
+        String losses = request.has("--force")
+                ? null
+                : losesCalls ? lossesWithoutHandover(address, census) : handover.foreseeableLosses();
         if (losses != null) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
@@ -386,6 +389,17 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                             + " again; the next instance takes over; see \"xmpp callbridge status " + address + "\"");
         }
         return report.total() == 0 ? Confirmation.of(switched) : Confirmation.of(switched, report.summary());
+    }
+
+    /** Describes the participants of the calls that a switch ends, or returns null if none is known. */
+    private @Nullable String lossesWithoutHandover(String address, HandoverCensus census) {
+        // Presence for a gateway's bare JID is that for a contact, which the census omits.
+        int participants = callBridges.gateways().exists(ComponentAddresses.presumedNameOf(address, callBridges::isComponent))
+                ? census.update().total()
+                : CallParticipants.of(cluster, address).byCall().values().stream().mapToInt(Set::size).sum();
+        return participants == 0
+                ? null
+                : "the participants of all its calls, because the handover is off: " + participants;
     }
 
     private Confirmation retireStandby(ConsoleRequest request) throws ConsoleException {

@@ -93,7 +93,7 @@ enum PauseWorkload implements Workload<TrestleXmppServer> {
             } else if (ofNode == Fault.DRAIN) {
                 cluster.console().run("trestle", node, "node", "drain", "on", "--wait");
             } else if (ofBridge == Fault.DRAIN) {
-                cluster.console().run(node, "callbridge", "switch", PauseTraffic.BRIDGE_NAME);
+                cluster.console().run(node, "callbridge", "switch", PauseTraffic.BRIDGE_NAME, "--force");
             } else {
                 List<Long> machine = new ArrayList<>(ofBridge == Fault.POWER_LOSS ? connector.ids() : List.of());
                 if (ofNode == Fault.POWER_LOSS) {
