@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ComponentSecrets;
-import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Placement;
 import org.trestle.feature.domains.ComponentArguments;
@@ -29,7 +29,6 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class ConnectorCommands {
     private static final String FILE_NAME = "connector.conf";
     private static final String SECRETS = "trestle.connector.secrets";
-    private static final String CONTROLLED = "trestle.connector.program.controlled";
     private static final String START = "start the connector with: systemctl enable --now trestle-connector";
 
     private final Cluster cluster;
@@ -64,10 +63,19 @@ public final class ConnectorCommands {
         String site = site(request.option("--site"), output == null);
         List<String> secrets = new ArrayList<>();
         for (String name : request.arguments()) {
-            secrets.addAll(entriesOf(ComponentArguments.name(cluster.tables(), name)));
+            String known = ComponentArguments.name(cluster.tables(), name);
+            List<String> entries = entriesOf(known);
+            if (entries.isEmpty()) {
+                throw new ConsoleException(
+                        ErrorCategory.MISSING,
+                        "there is no call bridge or gateway named " + known
+                                + "; add it with \"xmpp callbridge add <name>\" first,"
+                                + " or name none if the program logs in to an account");
+            }
+            secrets.addAll(entries);
         }
         GeneratedConfigFile file = GeneratedConfigFile.open(request, data.resolve(FILE_NAME));
-        List<String> omitted = omitted(file, secrets);
+        List<String> kept = otherEntries(file, secrets);
         NodeListQuery.OptionValues values = nodes.optionValues(domain, site, file.isLocal(), request);
         GeneratedConfigFile.Written written = file.write(
                 "# Written by \"trestle connector init\", which keeps your edits. The connector learns new nodes and certificates itself.\n"
@@ -77,17 +85,14 @@ public final class ConnectorCommands {
                         + NodeListQuery.list(Stream.concat(Stream.of(domain), settings.domainNames().stream())
                                 .distinct())
                         + "\n"
-                        + "  secrets = " + NodeListQuery.list(secrets.stream()) + "\n"
+                        + "  secrets = " + NodeListQuery.list(Stream.concat(kept.stream(), secrets.stream())) + "\n"
                         + "  nodes = " + values.componentNodes() + "\n"
                         + "  client-nodes = " + values.clientNodes() + "\n"
                         + values.sharedLines()
                         + "}\n",
-                Set.of(SECRETS));
-        if (!omitted.isEmpty()) {
-            request.progress("WARNING: the file no longer admits " + String.join(", ", omitted)
-                    + "; to keep a call bridge or gateway, repeat this command with its name too");
-        }
+                file.isExternal(SECRETS) ? Set.of() : Set.of(SECRETS));
         List<String> lines = new ArrayList<>(List.of("the configuration of the connector is in " + written.path()));
+        kept.stream().map(ConnectorCommands::nameOf).distinct().forEach(name -> lines.add(noteOnKept(name, kept)));
         lines.addAll(written.notes());
         if (!file.isLocal()) {
             lines.add(
@@ -100,35 +105,33 @@ public final class ConnectorCommands {
         return new Confirmation(lines);
     }
 
-    /** Returns the names that only the existing file admits. A connector would not start without one that it controls. */
-    private static List<String> omitted(GeneratedConfigFile file, List<String> secrets) throws ConsoleException {
-        List<String> names = names(secrets);
-        List<String> omitted = names(file.existing(SECRETS)).stream()
-                .filter(name -> !names.contains(name))
-                .toList();
-        for (String address : file.existing(CONTROLLED)) {
-            if (!ComponentAddresses.isFullAddress(address)) {
-                continue; // The connector reports that mistake.
-            }
-            String name =
-                    ComponentAddresses.presumedNameOf(address, each -> names.contains(each) || omitted.contains(each));
-            if (omitted.contains(name)) {
-                throw new ConsoleException(
-                        ErrorCategory.CONFLICT,
-                        "the existing file lists " + address + " in " + CONTROLLED + "; name " + name
-                                + " too, or remove it from that option. Nothing was changed");
-            }
+    /** Returns the entries of the existing file whose names the command does not give. One without a name is invalid, and is omitted. */
+    private static List<String> otherEntries(GeneratedConfigFile file, List<String> given) throws ConsoleException {
+        if (file.isExternal(SECRETS) && !given.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the existing file takes " + SECRETS + " from elsewhere, and its names would be lost;"
+                            + " add the secret there, or delete that option. Nothing was changed");
         }
-        return omitted;
+        List<String> names = given.stream().map(ConnectorCommands::nameOf).toList();
+        return file.existing(SECRETS).stream()
+                .filter(entry -> entry.contains("=") && !names.contains(nameOf(entry)))
+                .toList();
     }
 
-    /** An entry without a name could be a bare secret, so it is skipped. */
-    private static List<String> names(List<String> secrets) {
-        return secrets.stream()
-                .filter(entry -> entry.contains("="))
-                .map(entry -> entry.substring(0, entry.indexOf('=')))
-                .distinct()
-                .toList();
+    private static String nameOf(String entry) {
+        return entry.substring(0, entry.indexOf('='));
+    }
+
+    private String noteOnKept(String name, List<String> entries) {
+        List<String> current = entriesOf(name);
+        String kept = "kept the entry of " + TerminalEscaper.of(name);
+        if (current.isEmpty()) {
+            return kept + ", which is no call bridge or gateway; you can delete it from the file";
+        }
+        return entries.containsAll(current)
+                ? kept
+                : kept + ", whose secret has changed since; to update it, repeat this command with that name";
     }
 
     private String site(@Nullable String given, boolean onThisHost) throws ConsoleException {
@@ -139,17 +142,13 @@ public final class ConnectorCommands {
     }
 
     /** Returns an entry for each valid secret, so that the program can keep the old one of a rotation for now. */
-    private List<String> entriesOf(String name) throws ConsoleException {
+    private List<String> entriesOf(String name) {
         ComponentSecrets secrets = callBridges.secretsOf(name);
         if (secrets != null) {
             return secrets.valid().stream()
                     .map(secret -> name.toLowerCase(Locale.ROOT) + "=" + secret.reveal())
                     .toList();
         }
-        throw new ConsoleException(
-                ErrorCategory.MISSING,
-                "there is no call bridge or gateway named " + name
-                        + "; add it with \"xmpp callbridge add <name>\" first,"
-                        + " or name none if the program logs in to an account");
+        return List.of();
     }
 }

@@ -1,11 +1,13 @@
 package org.trestle.runtime.config;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigValue;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,16 +85,22 @@ public final class ConfigMerger {
         }
     }
 
-    /** Returns the items of a list in the existing file, or the only item of another value. It is empty if the file lacks the option. */
-    public List<String> existing(String option) {
+    /**
+     * Returns the items of a list in the existing file, or the only item of another value. It is empty if the file lacks the option,
+     * and null if the value comes from outside the file.
+     */
+    public @Nullable List<String> existing(String option) {
         ConfigValue value = values.get(option);
         try {
+            if (render(value).contains("${")) {
+                value = parse(text).resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true)).getValue(option);
+            }
             if (value instanceof ConfigList list) {
                 return list.unwrapped().stream().map(String::valueOf).toList();
             }
             return value == null || value.unwrapped() == null ? List.of() : List.of(String.valueOf(value.unwrapped()));
-        } catch (ConfigException.NotResolved fromEnvironment) {
-            return List.of();
+        } catch (ConfigException fromEnvironment) {
+            return null;
         }
     }
 
@@ -177,10 +185,13 @@ public final class ConfigMerger {
     }
 
     /** Reads neither included files nor the environment, because those of the program's host are meant. */
+    private static Config parse(String text) {
+        return ConfigFactory.parseString(text, ConfigParseOptions.defaults().setIncluder(new HoconValue.IgnoringIncluder()));
+    }
+
     private static Map<String, ConfigValue> values(String text) {
-        ConfigParseOptions noIncludes = ConfigParseOptions.defaults().setIncluder(new HoconValue.IgnoringIncluder());
         Map<String, ConfigValue> values = new TreeMap<>();
-        collect("", ConfigFactory.parseString(text, noIncludes).root(), values);
+        collect("", parse(text).root(), values);
         return values;
     }
 

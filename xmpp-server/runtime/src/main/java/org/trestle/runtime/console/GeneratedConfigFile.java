@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
@@ -101,7 +102,12 @@ public final class GeneratedConfigFile {
 
     /** Returns the items of an option in the existing file. */
     public List<String> existing(String option) {
-        return merger.existing(option);
+        return Objects.requireNonNullElse(merger.existing(option), List.of());
+    }
+
+    /** Returns whether the existing file takes an option's value from the environment or from an included file. */
+    public boolean isExternal(String option) {
+        return merger.existing(option) == null;
     }
 
     /**

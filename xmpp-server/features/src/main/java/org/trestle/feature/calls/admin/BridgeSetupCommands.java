@@ -13,6 +13,7 @@ import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.base.address.ComponentAddresses;
+import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
 import org.trestle.feature.calls.live.AvailableCallBridge;
@@ -164,7 +165,6 @@ public final class BridgeSetupCommands implements Subsystem {
             throw new ConsoleException(
                     "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
         }
-        String name = given != null ? given : defaultName(services.cluster().self());
         String site = request.option("--site");
         if (site == null) {
             site = output == null
@@ -179,8 +179,20 @@ public final class BridgeSetupCommands implements Subsystem {
         }
         GeneratedConfigFile file =
                 GeneratedConfigFile.open(request, parts.data().resolve(FILE_NAME));
+        String earlier = file.existing(DOMAIN).stream().findFirst().orElse(null);
+        String earlierName = earlier == null
+                ? null
+                : GatewayStore.componentAt(services.cluster().tables(), earlier);
+        String name = given != null ? given : earlierName != null ? earlierName : defaultName(services.cluster().self());
         CallBridge bridge = parts.callBridges()
                 .find(ComponentArguments.name(services.cluster().tables(), name));
+        boolean replaces = earlierName != null && (bridge == null || !earlierName.equals(bridge.name()));
+        if (replaces && !request.has("--force")) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this host's bridge is named " + earlier + ", and a host has only one; add --force to rename it, or"
+                            + " --output PATH for another host. Nothing was changed");
+        }
         if (bridge == null) {
             bridge = Await.appliedEverywhere(
                     services.cluster(),
@@ -203,11 +215,7 @@ public final class BridgeSetupCommands implements Subsystem {
                     "install it on the bridge's host as /var/lib/trestle/bridge.conf, readable only by the user trestle");
             return new Confirmation(lines);
         }
-        String earlier = file.existing(DOMAIN).stream().findFirst().orElse(null);
-        String earlierName = earlier == null
-                ? null
-                : GatewayStore.componentAt(services.cluster().tables(), earlier);
-        if (earlierName != null && !earlierName.equals(bridge.name())) {
+        if (replaces) {
             request.progress("this host's bridge was named " + earlier + "; after the restart, remove that name with "
                     + "\"xmpp callbridge del " + earlierName + "\"");
         }
