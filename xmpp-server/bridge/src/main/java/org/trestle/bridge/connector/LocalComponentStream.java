@@ -454,7 +454,7 @@ final class LocalComponentStream extends LocalStream {
         }
     }
 
-    /** Ends the stream of a standby, and discards its stanzas. */
+    /** Ends the stream of a standby, and returns its stanzas. */
     private void dismiss(String reason) {
         Objects.requireNonNull(link).close();
         end("connection-timeout", reason);

@@ -3,10 +3,10 @@ package org.trestle.bridge.connector;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,6 +59,12 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
+    /** How long a program may take to read the errors for its stanzas, before its connection is closed. */
+    private static final Duration RETURN_TIMEOUT = Duration.ofSeconds(30);
+
+    /** The size of the unread errors at which the stream of a failed link answers no further stanza. */
+    private static final int MAX_UNREAD_ERROR_BYTES = 16 << 20;
+
     /** How long a program that is being replaced may take to work off its input. */
     private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(1);
 
@@ -85,6 +91,11 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private boolean isYielding;
     private boolean isRetiring;
     private boolean withholdsStanzas;
+
+    /** Whether the link's unacknowledged stanzas have been returned, and whether any stanza of the program has. */
+    private boolean hasReturnedBacklog;
+
+    private boolean hasReturnedStanza;
 
     LocalStream(String contentNamespace) {
         this.contentNamespace = contentNamespace;
@@ -313,10 +324,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         StanzaParseResult result = reader.read(child);
         if (result instanceof StanzaParseResult.Valid valid) {
             boolean isPingAnswer = monitor != null && monitor.consumes(valid.stanza());
-            if (onStanza(valid.stanza(), isPingAnswer)
-                    && !isPingAnswer
-                    && !Objects.requireNonNull(link).send(valid.stanza())) {
-                end("resource-constraint", "the nodes have not acknowledged the earlier stanzas");
+            if (onStanza(valid.stanza(), isPingAnswer) && !isPingAnswer) {
+                send(Objects.requireNonNull(link), valid.stanza());
             } else if (isPingAnswer
                     && isYielding
                     && Objects.requireNonNull(monitor).hasCaughtUp()) {
@@ -330,6 +339,30 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
             end("invalid-from", "the attribute 'from' is not a valid JID");
         } else {
             end("unsupported-stanza-type", "expected a message, presence or iq stanza");
+        }
+    }
+
+    private void send(FailoverLink to, Stanza stanza) {
+        if (to.isClosed()) {
+            returnBacklog();
+            returnToProgram(FailoverLink.refusalOf(stanza));
+        } else if (!to.send(stanza)) {
+            returnToProgram(FailoverLink.refusalOf(stanza));
+            end("resource-constraint", "the nodes have not acknowledged the earlier stanzas");
+        }
+    }
+
+    private void returnBacklog() {
+        if (link != null && !hasReturnedBacklog) {
+            hasReturnedBacklog = true;
+            link.returnUnacknowledged(this::returnToProgram);
+        }
+    }
+
+    private void returnToProgram(@Nullable Stanza error) {
+        if (error != null) {
+            hasReturnedStanza = true;
+            write(error);
         }
     }
 
@@ -386,6 +419,9 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Returns whether the link has room, and the program has not left the connector's own answers unread. */
     private boolean acceptsStanzas() {
+        if (link != null && link.isClosed()) {
+            return channel().bytesBeforeWritable() < MAX_UNREAD_ERROR_BYTES;
+        }
         return !isThrottled() && (isProgramGone() || channel().bytesBeforeWritable() < AUTHENTICATED.maxBytes());
     }
 
@@ -421,9 +457,23 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
         return token != null;
     }
 
+    /** Returns the program's stanzas before it ends the stream, including those that backpressure has left in the socket. */
     @Override
     public final void failed(StreamFailure failure) {
-        close(failure, true);
+        if (monitor == null || ended) {
+            close(failure, true);
+            return;
+        }
+        boolean hasUnreadInput = !channel().config().isAutoRead();
+        returnBacklog();
+        parse();
+        if (hasUnreadInput) {
+            channel()
+                    .eventLoop()
+                    .schedule(() -> close(failure, true), LAST_STANZAS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } else {
+            close(failure, true);
+        }
     }
 
     /** Ends the stream with an error. The stanzas that the program has sent are still delivered. */
@@ -492,6 +542,9 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
                     channel().remoteAddress(),
                     sent);
         }
+        if (monitor != null) {
+            returnBacklog();
+        }
         closeChannel(sent == null ? "" : sent.xml());
         finishLink(forGood, sent == null ? "the program ended its stream" : "it sent the program " + sent);
     }
@@ -508,10 +561,18 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     }
 
     private void closeAfterFlush() {
-        channel().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        // If the socket were closed, the program's next write would reset the connection and discard its unread errors.
+        channel().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(flushed -> {
+            if (hasReturnedStanza && flushed.isSuccess() && channel() instanceof DuplexChannel duplex) {
+                duplex.shutdownOutput();
+            } else {
+                channel().close();
+            }
+        });
+        Duration limit = hasReturnedStanza ? RETURN_TIMEOUT : CLOSE_TIMEOUT;
         Future<?> timeout = channel()
                 .eventLoop()
-                .schedule(() -> channel().close(), CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                .schedule(() -> channel().close(), limit.toMillis(), TimeUnit.MILLISECONDS);
         channel().closeFuture().addListener(closed -> timeout.cancel(false));
     }
 

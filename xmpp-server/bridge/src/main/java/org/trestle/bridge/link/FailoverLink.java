@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,9 @@ import org.trestle.protocol.connector.StandbyAnswer;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 
 /**
@@ -61,6 +64,10 @@ public abstract class FailoverLink {
 
     /** The size of the unacknowledged stanzas at which the sender should pause. */
     private static final int BACKPRESSURE_BYTES = 1 << 20;
+
+    /** A room service takes most other conditions for the departure of an occupant. */
+    private static final StanzaError NOT_SENT = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT, "the connector could not pass this stanza to the cluster");
 
     /**
      * What a link needs from its process.
@@ -230,6 +237,27 @@ public abstract class FailoverLink {
         return added;
     }
 
+    /** Returns the error for a stanza that no link will send, or null if it is neither a message nor a request. */
+    public static @Nullable Stanza refusalOf(Stanza stanza) {
+        return stanza instanceof Presence ? null : NOT_SENT.error(stanza);
+    }
+
+    /**
+     * Passes on an error for each message and request that no node has acknowledged, unless a node is connected that still can. The
+     * sender's stream is ending, so it cannot be told later.
+     */
+    public final void returnUnacknowledged(Consumer<Stanza> sender) {
+        if (sending == null) {
+            output.forEachUnanswered((stanza, wasWritten) -> {
+                boolean mayArrive = wasWritten || !isClosed();
+                Stanza error = (mayArrive ? NOT_SENT.withUnknownOutcome() : NOT_SENT).error(stanza);
+                if (error != null && !(stanza instanceof Presence) && !String.valueOf(stanza.id()).startsWith(uniqueName)) {
+                    sender.accept(error);
+                }
+            });
+        }
+    }
+
     /** Returns whether the sender may continue. If not, it should wait for {@link Listener#writable}. */
     public final boolean isWritable() {
         return output.bytes() < BACKPRESSURE_BYTES;
@@ -375,6 +403,10 @@ public abstract class FailoverLink {
 
     public final boolean isOpen() {
         return state == State.OPEN;
+    }
+
+    public final boolean isClosed() {
+        return state == State.CLOSED;
     }
 
     final long now() {

@@ -18,7 +18,7 @@ abstract class NodeConnection implements NodeSocket.Listener {
      * The XML limits for the stream from a node. They are higher than any limits that a node applies to clients, so a
      * stanza that the node has accepted and forwarded cannot break this stream.
      */
-    private static final XmlLimits LIMITS = new XmlLimits(32 << 20, 200, 256, 1024, 1024, 4096);
+    static final XmlLimits LIMITS = new XmlLimits(32 << 20, 200, 256, 1024, 1024, 4096);
 
     /** The reason that {@link #closeGracefully} reports. */
     static final String CLOSED_HERE = "the stream was closed on this side";

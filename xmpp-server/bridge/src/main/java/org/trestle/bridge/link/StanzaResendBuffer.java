@@ -10,12 +10,18 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaParseResult;
+import org.trestle.protocol.stanza.StanzaReader;
+import org.trestle.protocol.xml.Namespaces;
+import org.trestle.protocol.xml.Token;
+import org.trestle.protocol.xml.Tokenizer;
 
 /**
  * Numbers the sent stanzas, and keeps them until a node acknowledges them. Recipients recognize a resent stanza by its
@@ -131,6 +137,24 @@ final class StanzaResendBuffer {
                 connection.accept(PLACEHOLDER);
             } else {
                 write(entry, connection);
+            }
+        }
+    }
+
+    /** Passes on each unacknowledged stanza that has had no answer, and whether it was ever written to a node. */
+    void forEachUnanswered(BiConsumer<Stanza, Boolean> consumer) {
+        Tokenizer tokenizer = new Tokenizer(NodeConnection.LIMITS);
+        tokenizer.append(Unpooled.copiedBuffer("<stream xmlns='" + Namespaces.CLIENT + "'>", StandardCharsets.UTF_8));
+        tokenizer.next();
+        StanzaReader reader = StanzaReader.ofComponent(null);
+        int number = (int) acknowledged;
+        for (Entry entry : unacknowledged) {
+            if (!refused.contains(++number) && (entry.request == null || !entry.request.answered)) {
+                tokenizer.append(Unpooled.wrappedBuffer(entry.bytes));
+                if (tokenizer.next() instanceof Token.Child child
+                        && reader.read(child) instanceof StanzaParseResult.Valid valid) {
+                    consumer.accept(valid.stanza(), entry.written);
+                }
             }
         }
     }

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -229,6 +230,34 @@ final class ConnectorServiceTest {
         assertTrue(atNode.contains("id='crossing'"), atNode);
         assertFalse(atNode.contains("</stream:stream>"), "the cluster would return the stanzas for the successor");
         stopped.get();
+    }
+
+    /** The larger backlog is more than the connector reads ahead, so a part of it is still in the socket. */
+    @ParameterizedTest
+    @CsvSource({"3", "3200"})
+    void aLinkThatFailsReturnsEveryMessageOfItsProgram(int messages) throws Exception {
+        Bridge bridge = connect("127.0.0.1", "cb1");
+        for (int number = 0; number < messages; number++) {
+            write(
+                    bridge.program(),
+                    "<message to='bob@example.com' id='m" + number + "'><body>" + "x".repeat(1000) + "</body></message>");
+        }
+        readUntil(bridge.atNode(), "id='m2'");
+        write(bridge.atNode(), new StreamFailure("host-gone", "").xml());
+        bridge.atNode().shutdownOutput();
+
+        String received = new String(bridge.program().getInputStream().readAllBytes(), UTF_8);
+        bridge.atNode().close();
+        List<MatchResult> errors = Pattern.compile("id='m(\\d+)' type='error'.*?</message>")
+                .matcher(received)
+                .results()
+                .toList();
+        assertEquals(
+                IntStream.range(0, messages).boxed().toList(),
+                errors.stream().map(each -> Integer.valueOf(each.group(1))).toList());
+        assertTrue(errors.get(0).group().contains("may or may not"));
+        assertEquals(messages == 3, errors.get(messages - 1).group().contains("may or may not"));
+        assertTrue(received.endsWith("</stream:error></stream:stream>"));
     }
 
     /** Answers the link's requests for acknowledgements, and returns all that the link has sent. */
