@@ -70,7 +70,11 @@ public final class ClientLink extends FailoverLink {
     private int abandonedResumptions;
 
     private boolean isResuming;
-    private int received;
+    private final ReceivedCount count = new ReceivedCount();
+
+    /** The highest count that a node has been told. A resumption must tell it all received stanzas, and it never goes back. */
+    private int reported;
+
     private long attemptNanos;
 
     /**
@@ -128,8 +132,18 @@ public final class ClientLink extends FailoverLink {
                 connection.write(" ");
             }
         }
+        if (current != null && current.owesAnswer) {
+            current.answer();
+        }
         if (repeatsBind) {
             startSession();
+        }
+    }
+
+    @Override
+    void onConfirmed() {
+        if (current != null) {
+            current.answerIfAdvanced();
         }
     }
 
@@ -199,8 +213,9 @@ public final class ClientLink extends FailoverLink {
         repeatsBind = false;
         if (current != null && resumptionId != null) {
             isResuming = true;
+            reported = count.received();
             current.write("<resume" + SM + XmlWriter.attribute("previd", resumptionId) + " h='"
-                    + Integer.toUnsignedString(received) + "'" + HEARTBEAT
+                    + Integer.toUnsignedString(reported) + "'" + HEARTBEAT
                     + leaseRequest(false).xml() + "/>");
         } else if (current != null && bindRequest != null) {
             lastBindNanos = now();
@@ -219,7 +234,10 @@ public final class ClientLink extends FailoverLink {
 
     private void onStreamManagement(Connection connection, StartTag tag) {
         switch (tag.name()) {
-            case "r" -> connection.acknowledge();
+            case "r" -> {
+                connection.owesAnswer = true;
+                connection.answerIfAdvanced();
+            }
             case "a" -> acknowledged(tag);
             case "enabled" -> enabled(connection, tag.attribute("id"));
             case "resumed" -> {
@@ -246,7 +264,7 @@ public final class ClientLink extends FailoverLink {
         onAccepted(connection);
         login.bound(result);
         sendOver(connection, false);
-        List.copyOf(early).forEach(this::deliver);
+        List.copyOf(early).forEach(each -> deliver(each, null));
         early.clear();
     }
 
@@ -269,9 +287,9 @@ public final class ClientLink extends FailoverLink {
             onEarlyStanza(connection, stanza);
         } else if (resumptionId != null && isOpen()) {
             // A finishing link counts nothing, so the cluster reroutes these stanzas when the session ends.
-            received++;
+            count.increment();
             if (stanza != null) {
-                deliver(stanza);
+                deliver(stanza, count);
             }
         }
     }
@@ -319,7 +337,7 @@ public final class ClientLink extends FailoverLink {
         private final StanzaReader reader = StanzaReader.ofClient(null);
         private Step step = Step.PLAINTEXT;
         private boolean hasReportedConflict;
-        private int reported = received;
+        private boolean owesAnswer;
 
         Connection(NodeAddress node) {
             super(node, environment);
@@ -375,16 +393,29 @@ public final class ClientLink extends FailoverLink {
             }
         }
 
-        void acknowledge() {
-            reported = received;
-            write("<a" + SM + " h='" + Integer.toUnsignedString(received) + "'/>");
+        /** Acknowledges only what the program has confirmed, so that the cluster reroutes the rest if the connector vanishes. */
+        void answer() {
+            acknowledge(count.confirmed() - reported > 0 ? count.confirmed() : reported);
+        }
+
+        /** An answer without progress would be followed by the next request at once, so it waits for the next tick. */
+        void answerIfAdvanced() {
+            if (owesAnswer && (count.confirmed() - reported > 0 || reported == count.received())) {
+                answer();
+            }
+        }
+
+        private void acknowledge(int handled) {
+            owesAnswer = false;
+            reported = handled;
+            write("<a" + SM + " h='" + Integer.toUnsignedString(handled) + "'/>");
         }
 
         /** Reports the final count, so that the cluster does not deliver handled stanzas to the next session. */
         @Override
         void beforeEnd() {
-            if (this == sending() && reported != received) {
-                acknowledge();
+            if (this == sending() && count.confirmed() - reported > 0) {
+                answer();
             }
         }
 

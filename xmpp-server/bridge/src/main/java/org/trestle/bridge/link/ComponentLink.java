@@ -201,7 +201,7 @@ public final class ComponentLink extends FailoverLink {
                     .attribute(ConnectorProtocol.REASON_ATTRIBUTE, reason)
                     .build()
                     .toString();
-            connections.stream().filter(NodeConnection::isAuthenticated).forEach(each -> each.write(release));
+            connections.stream().filter(NodeConnection::isAuthenticated).forEach(each -> ((Connection) each).release(release));
         }
     }
 
@@ -360,8 +360,9 @@ public final class ComponentLink extends FailoverLink {
 
         private boolean isStandby;
         private boolean probed;
-        private int received;
+        private final ReceivedCount count = new ReceivedCount();
         private int reported;
+        private int reportedConfirmed;
         private StanzaPosition reportedPosition = StanzaPosition.START;
 
         Connection(NodeAddress node) {
@@ -404,7 +405,7 @@ public final class ComponentLink extends FailoverLink {
         }
 
         void keepAlive() {
-            if (acknowledges && !reportedPosition.equals(position)) {
+            if (acknowledges && (!reportedPosition.equals(position) || reportedConfirmed != count.confirmed())) {
                 report();
             } else if (acknowledges) {
                 write(" ");
@@ -465,31 +466,43 @@ public final class ComponentLink extends FailoverLink {
                 }
                 return;
             }
-            received++;
+            count.increment();
             Origin origin = announced.peek();
             boolean isNew = origin == null
-                    || !origin.stanzaNumber().equals(Integer.toUnsignedString(received))
+                    || !origin.stanzaNumber().equals(Integer.toUnsignedString(count.received()))
                     || isNew(announced.remove());
             if (stanza != null && isNew && !handleAck(this, stanza)) {
                 if (stanza instanceof Iq iq && iq.isRequest() && server.equals(iq.from())) {
                     nodeRequests.put(iq.id(), this);
                 }
-                deliver(stanza);
+                deliver(stanza, count);
             }
         }
 
         @Override
         void afterElements() {
-            if (acknowledges && reported != received) {
+            if (acknowledges && reported != count.received()) {
                 report();
             }
         }
 
+        /** The node returns the messages that are unconfirmed when the lease ends, so it needs the final count. */
+        void release(String xml) {
+            if (acknowledges && reportedConfirmed != count.confirmed()) {
+                report();
+            }
+            write(xml);
+        }
+
         private void report() {
             String more = reportedPosition.equals(position) ? "" : positionAttribute();
-            reported = received;
+            reported = count.received();
+            reportedConfirmed = count.confirmed();
+            if (reportedConfirmed != reported) {
+                more += XmlWriter.attribute(ConnectorProtocol.CONFIRMED_ATTRIBUTE, Integer.toUnsignedString(reportedConfirmed));
+            }
             reportedPosition = position;
-            write("<received xmlns='" + ConnectorProtocol.NAMESPACE + "' count='" + Integer.toUnsignedString(received)
+            write("<received xmlns='" + ConnectorProtocol.NAMESPACE + "' count='" + Integer.toUnsignedString(reported)
                     + "'" + more + "/>");
         }
 

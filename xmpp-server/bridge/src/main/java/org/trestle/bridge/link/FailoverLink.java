@@ -171,6 +171,7 @@ public abstract class FailoverLink {
     private boolean isHeldOpen;
     private String endReason = "";
     private @Nullable NodeConnection sending;
+    private @Nullable ReceivedCount delivering;
     private Timers.@Nullable Timer nextTick;
     private boolean ackRequested;
     private boolean paused;
@@ -600,8 +601,20 @@ public abstract class FailoverLink {
         ackRequested = false;
     }
 
-    /** Passes a new stanza to the listener, unless it answers a request of the link or repeats an answer. */
-    final void deliver(Stanza stanza) {
+    /** Returns the count that includes the stanza which the listener is handling, or null. */
+    final @Nullable ReceivedCount delivering() {
+        return delivering;
+    }
+
+    /** Called when the program may have confirmed messages. */
+    void onConfirmed() {}
+
+    /**
+     * Passes a new stanza to the listener, unless it answers a request of the link or repeats an answer.
+     *
+     * @param count null if no acknowledgement counts the stanza
+     */
+    final void deliver(Stanza stanza, @Nullable ReceivedCount count) {
         if (stanza instanceof Iq iq && !iq.isRequest()) {
             if (output.isRepeatedAnswer(iq)) {
                 return;
@@ -614,11 +627,14 @@ public abstract class FailoverLink {
                 return;
             }
         }
+        delivering = count;
         try {
             listener.received(stanza);
         } catch (RuntimeException internalError) {
             // All calls of a bridge share this link, so a failure with one stanza must not close it.
             log.error("internal error while handling a stanza from {}", stanza.from(), internalError);
+        } finally {
+            delivering = null;
         }
     }
 

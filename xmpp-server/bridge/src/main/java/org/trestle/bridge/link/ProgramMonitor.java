@@ -158,7 +158,7 @@ public final class ProgramMonitor {
         if (!answersPings() && !policy.expectsPingAnswers()) {
             return;
         }
-        messages.add(stanza, pings + 1, program.maxUnconfirmedBytes());
+        messages.add(stanza, link.delivering(), pings + 1, program.maxUnconfirmedBytes());
         unconfirmedStanzas++;
         stanzasSincePing++;
         if (stanzasSincePing >= stanzasPerPing() && unanswered.size() < MAX_UNANSWERED_PINGS) {
@@ -198,6 +198,7 @@ public final class ProgramMonitor {
         }
         policy.expect(habit);
         messages.confirm(number);
+        link.onConfirmed();
         while (!unanswered.isEmpty() && unanswered.element().number <= number) {
             Ping answered = unanswered.remove();
             unconfirmedStanzas -= answered.stanzas;

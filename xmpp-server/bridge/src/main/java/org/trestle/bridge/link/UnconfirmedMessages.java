@@ -4,24 +4,25 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
 import java.util.function.Predicate;
-import org.trestle.protocol.jid.DomainJid;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 
 /**
  * The addresses of the messages that a program has been sent, until it answers a later ping. If it hangs or exits before that, they are
- * returned to their senders. They are not passed to its successor, which a message that has crashed the program would crash too.
+ * returned to their senders. They are not passed to its successor, which a message that has crashed the program would crash too. The
+ * cluster is told which they are, and returns them if the connector fails.
  */
 final class UnconfirmedMessages {
     private static final StanzaError UNCONFIRMED = StanzaError.of(
             StanzaError.Condition.RECIPIENT_UNAVAILABLE,
             "the recipient's program has stopped before it confirmed this message; " + StanzaError.UNKNOWN_OUTCOME);
 
-    private record Entry(long nextPing, Message withoutContent) {}
+    private record Entry(long nextPing, Message withoutContent, @Nullable ReceivedCount count) {}
 
     private final Deque<Entry> entries = new ArrayDeque<>();
     private long bytes;
@@ -31,18 +32,16 @@ final class UnconfirmedMessages {
 
     private long forgottenUntilPing;
 
-    /** Records a stanza if it is a message that may get an error. A room would take an error for the departure of its occupant. */
-    void add(Stanza stanza, long nextPing, int maxBytes) {
-        if (!(stanza instanceof Message message)
-                || message.isError()
-                || message.type() == Message.Type.HEADLINE
-                || (message.type() == Message.Type.GROUPCHAT && message.to() instanceof FullJid)
-                || message.from() == null
-                || message.from() instanceof DomainJid) {
+    /** @param count that of the connection over which the stanza has just arrived, or null */
+    void add(Stanza stanza, @Nullable ReceivedCount count, long nextPing, int maxBytes) {
+        Message kept = ConnectorProtocol.returnable(stanza);
+        if (kept == null) {
             return;
         }
-        Message kept = new Message(message.type(), message.to(), message.from(), message.id(), null, Payload.EMPTY);
-        entries.add(new Entry(nextPing, kept));
+        if (count != null) {
+            count.awaitConfirmation();
+        }
+        entries.add(new Entry(nextPing, kept, count));
         bytes += kept.footprint();
         while (bytes > maxBytes) {
             forgottenUntilPing = remove().nextPing;
@@ -60,6 +59,9 @@ final class UnconfirmedMessages {
     private Entry remove() {
         Entry oldest = entries.remove();
         bytes -= oldest.withoutContent.footprint();
+        if (oldest.count != null) {
+            oldest.count.confirmOldest();
+        }
         return oldest;
     }
 

@@ -194,4 +194,26 @@ final class ClientLinkTest {
         assertEquals("<a" + SM + " h='1'/></stream:stream>", a.take());
         assertEquals(List.of("in"), nodes.events);
     }
+
+    @Test
+    void aMessageIsAcknowledgedWhenTheProgramHasConfirmedItOrTheSessionResumes() {
+        Socket a = session();
+        UnconfirmedMessages messages = new UnconfirmedMessages();
+        nodes.onReceived = stanza -> messages.add(stanza, link.delivering(), Long.parseLong(stanza.id()), 1 << 20);
+        a.send("<message from='bob@example.com' id='1'/><message from='bob@example.com' id='2'/><r" + SM + "/>");
+        assertEquals("", a.take());
+        nodes.pass(250, a);
+        assertTrue(a.take().contains("<a" + SM + " h='0'/>"));
+
+        a.send("<r" + SM + "/>");
+        messages.confirm(1);
+        link.onConfirmed();
+        assertEquals("<a" + SM + " h='1'/>", a.take());
+
+        nodes.pass(3750);
+        Socket c = logIn("c");
+        assertTrue(c.take().contains(" h='2'"));
+        c.send("<resumed" + SM + " h='0'/><r" + SM + "/>");
+        assertEquals("<a" + SM + " h='2'/>", c.take());
+    }
 }

@@ -260,4 +260,20 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
         }
         assertTrue(link.isOpen());
     }
+
+    @Test
+    void theClusterLearnsWhichMessagesTheProgramHasNotConfirmed() {
+        startAnswering();
+        nodes.onReceived = monitor::delivered;
+        String message = "<message from='" + USER + "' to='" + BRIDGE + "' type='chat'/>";
+        node.send("<presence/>");
+        answerPings();
+        node.take();
+
+        node.send(message + "<presence/>");
+        assertTrue(node.take().contains("count='3' confirmed='1'/>"));
+        answerPings();
+        nodes.pass(250, node);
+        assertTrue(node.take().contains("count='3'/>"));
+    }
 }

@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
@@ -25,6 +26,8 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
 
     /** What the link has reported: the IDs of the stanzas, and the other events by name. */
     final List<String> events = new ArrayList<>();
+
+    Consumer<Stanza> onReceived = stanza -> {};
 
     private final List<NodeAddress> addresses =
             Stream.of("a", "b", "c").map(host -> new NodeAddress(host, 1)).toList();
@@ -119,6 +122,7 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
     @Override
     public void received(Stanza stanza) {
         events.add(String.valueOf(stanza.id()));
+        onReceived.accept(stanza);
     }
 
     @Override

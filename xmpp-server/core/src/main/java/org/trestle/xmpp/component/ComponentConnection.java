@@ -56,6 +56,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     /** The secret that the peer has proved; null until the connection is registered. */
     private volatile @Nullable Secret secret;
 
+    /** Null unless the peer is a connector with a lease. */
+    private @Nullable UnconfirmedDeliveries unconfirmed;
+
     private int pings;
     private boolean hasRequestedSequence;
 
@@ -106,6 +109,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     ComponentHandshakeResult accepted(NodeId self, long index, boolean withLease, @Nullable PingHabit poolsPings) {
         isAccepted = true;
         hasLease = withLease;
+        unconfirmed = withLease ? components.vanishedConnectors().newDeliveries() : null;
         ConnectorAcknowledgements acks = connector;
         return acks == null
                 ? new ComponentHandshakeResult.Accepted(this)
@@ -145,6 +149,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         }
         Integer count = connector == null ? null : connector.acknowledgedBy(element);
         if (count != null) {
+            if (unconfirmed != null) {
+                unconfirmed.confirm(ConnectorAcknowledgements.confirmedBy(element, count));
+            }
             written(count);
         }
         return count != null;
@@ -361,7 +368,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     public void written(int stanzas) {
-        unwritten.written(stanzas);
+        unwritten.written(stanzas, unconfirmed);
         components.delivery().sendReceipts();
         finish();
     }
@@ -378,6 +385,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         if (!finished && !isOpen() && (disconnected || unwritten.isEmpty() || connector != null)) {
             finished = true;
             unwritten.clear();
+            if (unconfirmed != null) {
+                components.vanishedConnectors().onClosed(this, unconfirmed);
+            }
         }
         announceClosed();
     }

@@ -95,6 +95,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private final FinalInputBarrier finalInput;
     private final ConnectorNoteStore notes;
     private final SecretUseTracker secretUses;
+    private final VanishedConnectorHandler vanishedConnectors;
     private final Consumer<Endpoint> onConnected;
     private final ListenerRegistration directorySubscription;
     private final ListenerRegistration revocationSubscription;
@@ -124,6 +125,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         this.finalInput = finalInput;
         this.notes = new ConnectorNoteStore(context.timers());
         this.secretUses = new SecretUseTracker(endpoints, context.timers());
+        this.vanishedConnectors = new VanishedConnectorHandler(cluster, leases, context, () -> open);
         this.missedStanzas = new MissedStanzaCheck(cluster, connectors, context.timers());
         this.onConnected = onConnected;
         this.cluster = cluster;
@@ -152,6 +154,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     public SecretUseTracker secretUses() {
         return secretUses;
+    }
+
+    VanishedConnectorHandler vanishedConnectors() {
+        return vanishedConnectors;
     }
 
     PoolRouter poolRouter() {

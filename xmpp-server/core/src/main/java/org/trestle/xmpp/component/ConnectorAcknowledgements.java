@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import com.google.common.primitives.Longs;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.NodeId;
@@ -88,6 +89,13 @@ final class ConnectorAcknowledgements {
         } else {
             early.append(xml);
         }
+    }
+
+    /** Returns how many of the {@code received} stanzas of an acknowledgement precede the oldest unconfirmed message. */
+    static int confirmedBy(Element acknowledgement, int received) {
+        String text = acknowledgement.attribute(ConnectorProtocol.CONFIRMED_ATTRIBUTE);
+        Long count = text == null ? null : Longs.tryParse(text);
+        return count != null && count.intValue() - received < 0 ? count.intValue() : received;
     }
 
     /** Returns the number of stanzas that this element acknowledges, or null if it is no valid acknowledgement. */

@@ -53,10 +53,13 @@ final class PendingSocketWriteQueue {
 
     /**
      * Removes the stanzas that have reached the socket, and notifies their origins. {@code stanzas} is the number of
-     * stanzas that the stream has written in total.
+     * stanzas that the stream has written in total. It stops at a message for which {@code unconfirmed} has no room.
      */
-    void written(int stanzas) {
+    void written(int stanzas, @Nullable UnconfirmedDeliveries unconfirmed) {
         for (Entry first = entries.peek(); first != null && first.number - stanzas <= 0; first = entries.peek()) {
+            if (unconfirmed != null && first.stanza != null && !unconfirmed.tryAdd(first.number, first.stanza)) {
+                return;
+            }
             entries.remove();
             release(first);
             first.origin.written();

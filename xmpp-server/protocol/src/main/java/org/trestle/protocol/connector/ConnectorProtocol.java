@@ -1,7 +1,13 @@
 package org.trestle.protocol.connector;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
+import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /**
@@ -31,6 +37,12 @@ public final class ConnectorProtocol {
      * identifies that stanza. In a handshake and in {@code <received/>}, it names the last one that the connector has.
      */
     public static final String POSITION_ATTRIBUTE = "position";
+
+    /**
+     * The attribute of {@code <received/>} with the number of stanzas that precede the oldest message which the program has not
+     * confirmed. Without it, there is no such message. A node returns these messages if the connector vanishes.
+     */
+    public static final String CONFIRMED_ATTRIBUTE = "confirmed";
 
     /** The attribute of {@code <enable/>} and {@code <resume/>} (XEP-0198) that requests heartbeats. */
     public static final String HEARTBEAT_ATTRIBUTE = "heartbeat";
@@ -76,6 +88,22 @@ public final class ConnectorProtocol {
             "the cluster has ended this session, because it was unreachable or another instance has taken over; connect again";
 
     private ConnectorProtocol() {}
+
+    /**
+     * Returns what the error for a message needs, if a program does not confirm it. Returns null for any other stanza, and for a room's
+     * message, because the room would take an error for the departure of its occupant.
+     */
+    public static @Nullable Message returnable(Stanza stanza) {
+        if (!(stanza instanceof Message message)
+                || message.isError()
+                || message.type() == Message.Type.HEADLINE
+                || (message.type() == Message.Type.GROUPCHAT && message.to() instanceof FullJid)
+                || message.from() == null
+                || message.from() instanceof DomainJid) {
+            return null;
+        }
+        return new Message(message.type(), message.to(), message.from(), message.id(), null, Payload.EMPTY);
+    }
 
     /** Returns the content of a component's handshake (XEP-0114 3). */
     public static String handshake(String streamId, String secret) {
