@@ -25,9 +25,14 @@ public final class ArchivePayload {
 
     /** @throws IllegalArgumentException if the bytes are not a message in a known version */
     public static Message decode(byte[] payload) {
+        return (Message) StanzaCodec.translated(decodeNew(payload));
+    }
+
+    /** Like {@link #decode}, for a message that has just been accepted, and whose content was translated then. */
+    public static Message decodeNew(byte[] payload) {
         try {
             ByteBuf in = Unpooled.wrappedBuffer(payload);
-            if (in.readByte() == VERSION && StanzaCodec.translated(StanzaCodec.read(in)) instanceof Message message) {
+            if (in.readByte() == VERSION && StanzaCodec.read(in) instanceof Message message) {
                 return message;
             }
         } catch (IndexOutOfBoundsException truncated) {

@@ -49,7 +49,7 @@ final class ArchivedMessageListener implements StoreListener {
         }
         ArchivedMessageRoutingInfo notice = ArchivedMessageRoutingInfo.decode(first.payload());
         StoreOperation record = operations.get(1).operation();
-        Message message = ArchivePayload.decode(
+        Message message = ArchivePayload.decodeNew(
                 record instanceof StoreOperation.Import imported
                         ? imported.payload()
                         : ((StoreOperation.Append) record).payload());
