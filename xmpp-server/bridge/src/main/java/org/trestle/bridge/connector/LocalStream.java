@@ -62,6 +62,11 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     /** How long a program may take to read the errors for its stanzas, before its connection is closed. */
     private static final Duration RETURN_TIMEOUT = Duration.ofSeconds(30);
 
+    // The stream of a failed link stays open while the program's input arrives so fast that it must be a backlog.
+    private static final Duration DRAIN_ROUND = Duration.ofMillis(100);
+    private static final int DRAINED_BYTES_PER_ROUND = 16 << 10;
+    private static final int MAX_DRAIN_ROUNDS = 50;
+
     /** The size of the unread errors at which the stream of a failed link answers no further stanza. */
     private static final int MAX_UNREAD_ERROR_BYTES = 16 << 20;
 
@@ -83,6 +88,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     private @Nullable ProgramMonitor monitor;
     private @Nullable Future<?> loginTimeout;
     private IntSupplier maxBacklogBytes = () -> Integer.MAX_VALUE;
+    private long inputBytes;
     private boolean headerSent;
     private boolean waiting;
     private boolean parsing;
@@ -373,6 +379,7 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
     @Override
     protected final void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
         if (isInputOpen()) {
+            inputBytes += bytes.readableBytes();
             tokenizer.append(bytes);
             parse();
         }
@@ -464,16 +471,21 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
             close(failure, true);
             return;
         }
-        boolean hasUnreadInput = !channel().config().isAutoRead();
         returnBacklog();
         parse();
-        if (hasUnreadInput) {
-            channel()
-                    .eventLoop()
-                    .schedule(() -> close(failure, true), LAST_STANZAS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } else {
-            close(failure, true);
-        }
+        closeWhenDrained(failure, MAX_DRAIN_ROUNDS);
+    }
+
+    private void closeWhenDrained(StreamFailure failure, int rounds) {
+        long before = inputBytes;
+        Runnable check = () -> {
+            if (rounds > 1 && inputBytes - before > DRAINED_BYTES_PER_ROUND) {
+                closeWhenDrained(failure, rounds - 1);
+            } else {
+                close(failure, true);
+            }
+        };
+        channel().eventLoop().schedule(check, DRAIN_ROUND.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Ends the stream with an error. The stanzas that the program has sent are still delivered. */
@@ -570,9 +582,8 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
             }
         });
         Duration limit = hasReturnedStanza ? RETURN_TIMEOUT : CLOSE_TIMEOUT;
-        Future<?> timeout = channel()
-                .eventLoop()
-                .schedule(() -> channel().close(), limit.toMillis(), TimeUnit.MILLISECONDS);
+        Future<?> timeout =
+                channel().eventLoop().schedule(() -> channel().close(), limit.toMillis(), TimeUnit.MILLISECONDS);
         channel().closeFuture().addListener(closed -> timeout.cancel(false));
     }
 

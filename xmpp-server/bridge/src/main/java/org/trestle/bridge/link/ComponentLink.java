@@ -201,7 +201,9 @@ public final class ComponentLink extends FailoverLink {
                     .attribute(ConnectorProtocol.REASON_ATTRIBUTE, reason)
                     .build()
                     .toString();
-            connections.stream().filter(NodeConnection::isAuthenticated).forEach(each -> ((Connection) each).release(release));
+            connections.stream()
+                    .filter(NodeConnection::isAuthenticated)
+                    .forEach(each -> ((Connection) each).release(release));
         }
     }
 
@@ -499,7 +501,8 @@ public final class ComponentLink extends FailoverLink {
             reported = count.received();
             reportedConfirmed = count.confirmed();
             if (reportedConfirmed != reported) {
-                more += XmlWriter.attribute(ConnectorProtocol.CONFIRMED_ATTRIBUTE, Integer.toUnsignedString(reportedConfirmed));
+                more += XmlWriter.attribute(
+                        ConnectorProtocol.CONFIRMED_ATTRIBUTE, Integer.toUnsignedString(reportedConfirmed));
             }
             reportedPosition = position;
             write("<received xmlns='" + ConnectorProtocol.NAMESPACE + "' count='" + Integer.toUnsignedString(reported)

@@ -252,7 +252,9 @@ public abstract class FailoverLink {
             output.forEachUnanswered((stanza, wasWritten) -> {
                 boolean mayArrive = wasWritten || !isClosed();
                 Stanza error = (mayArrive ? NOT_SENT.withUnknownOutcome() : NOT_SENT).error(stanza);
-                if (error != null && !(stanza instanceof Presence) && !String.valueOf(stanza.id()).startsWith(uniqueName)) {
+                if (error != null
+                        && !(stanza instanceof Presence)
+                        && !String.valueOf(stanza.id()).startsWith(uniqueName)) {
                     sender.accept(error);
                 }
             });

@@ -22,7 +22,8 @@ final class UnconfirmedMessages {
             StanzaError.Condition.RECIPIENT_UNAVAILABLE,
             "the recipient's program has stopped before it confirmed this message; " + StanzaError.UNKNOWN_OUTCOME);
 
-    private record Entry(long nextPing, Message withoutContent, @Nullable ReceivedCount count) {}
+    private record Entry(
+            long nextPing, Message withoutContent, @Nullable ReceivedCount count) {}
 
     private final Deque<Entry> entries = new ArrayDeque<>();
     private long bytes;

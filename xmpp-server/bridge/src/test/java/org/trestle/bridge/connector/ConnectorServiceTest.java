@@ -240,7 +240,8 @@ final class ConnectorServiceTest {
         for (int number = 0; number < messages; number++) {
             write(
                     bridge.program(),
-                    "<message to='bob@example.com' id='m" + number + "'><body>" + "x".repeat(1000) + "</body></message>");
+                    "<message to='bob@example.com' id='m" + number + "'><body>" + "x".repeat(1000)
+                            + "</body></message>");
         }
         readUntil(bridge.atNode(), "id='m2'");
         write(bridge.atNode(), new StreamFailure("host-gone", "").xml());

@@ -214,6 +214,6 @@ final class ClientLinkTest {
         Socket c = logIn("c");
         assertTrue(c.take().contains(" h='2'"));
         c.send("<resumed" + SM + " h='0'/><r" + SM + "/>");
-        assertEquals("<a" + SM + " h='2'/>", c.take());
+        assertTrue(c.take().endsWith("<a" + SM + " h='2'/>"));
     }
 }

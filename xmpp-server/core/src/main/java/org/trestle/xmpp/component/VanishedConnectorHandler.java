@@ -31,7 +31,8 @@ final class VanishedConnectorHandler {
     private final BooleanSupplier isRunning;
     private final AtomicLong bytes = new AtomicLong();
 
-    VanishedConnectorHandler(Cluster cluster, ConnectorLeases leases, EndpointContext context, BooleanSupplier isRunning) {
+    VanishedConnectorHandler(
+            Cluster cluster, ConnectorLeases leases, EndpointContext context, BooleanSupplier isRunning) {
         this.cluster = cluster;
         this.leases = leases;
         this.context = context;
@@ -62,7 +63,8 @@ final class VanishedConnectorHandler {
         } else if (connectedPolls >= POLLS_UNTIL_ALIVE || !isRunning.getAsBoolean()) {
             messages.drain(each -> {});
         } else {
-            boolean isConnected = cluster.serving() && ConnectorSessions.newestConnection(cluster.directory(), session) != null;
+            boolean isConnected =
+                    cluster.serving() && ConnectorSessions.newestConnection(cluster.directory(), session) != null;
             int next = isConnected ? connectedPolls + 1 : 0;
             context.timers().after(POLL_INTERVAL, () -> connection.runLater(() -> poll(connection, messages, next)));
         }

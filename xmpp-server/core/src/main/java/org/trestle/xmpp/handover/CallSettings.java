@@ -267,7 +267,9 @@ final class CallSettings {
     }
 
     private int fieldChars() {
-        return fields.values().stream().mapToInt(each -> each.toString().length()).sum();
+        return fields.values().stream()
+                .mapToInt(each -> each.toString().length())
+                .sum();
     }
 
     private int affiliationChars() {

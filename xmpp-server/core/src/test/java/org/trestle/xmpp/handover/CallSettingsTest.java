@@ -25,7 +25,8 @@ final class CallSettingsTest {
 
     private void set(String affiliation, int from, int to) {
         for (int number = from; number < to; number++) {
-            settings.accept(OWNER, Muc.adminQuery("jid", account(number), "affiliation", affiliation), nickname -> null);
+            settings.accept(
+                    OWNER, Muc.adminQuery("jid", account(number), "affiliation", affiliation), nickname -> null);
         }
     }
 

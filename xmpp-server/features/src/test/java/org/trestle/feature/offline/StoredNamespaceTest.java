@@ -28,7 +28,9 @@ final class StoredNamespaceTest {
 
     @Test
     void anArchivedMessageIsTranslated() {
-        assertEquals(READ, ArchivePayload.decode(ArchivePayload.encode(message)).content().xml());
+        assertEquals(
+                READ,
+                ArchivePayload.decode(ArchivePayload.encode(message)).content().xml());
     }
 
     @Test

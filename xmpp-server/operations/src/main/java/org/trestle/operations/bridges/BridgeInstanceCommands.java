@@ -394,9 +394,12 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     /** Describes the participants of the calls that a switch ends, or returns null if none is known. */
     private @Nullable String lossesWithoutHandover(String address, HandoverCensus census) {
         // Presence for a gateway's bare JID is that for a contact, which the census omits.
-        int participants = callBridges.gateways().exists(ComponentAddresses.presumedNameOf(address, callBridges::isComponent))
-                ? census.update().total()
-                : CallParticipants.of(cluster, address).byCall().values().stream().mapToInt(Set::size).sum();
+        int participants =
+                callBridges.gateways().exists(ComponentAddresses.presumedNameOf(address, callBridges::isComponent))
+                        ? census.update().total()
+                        : CallParticipants.of(cluster, address).byCall().values().stream()
+                                .mapToInt(Set::size)
+                                .sum();
         return participants == 0
                 ? null
                 : "the participants of all its calls, because the handover is off: " + participants;

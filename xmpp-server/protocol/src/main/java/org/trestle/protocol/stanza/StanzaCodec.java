@@ -73,7 +73,13 @@ public final class StanzaCodec {
         byte[] content = ContentNamespace.inherit(stanza.payload());
         return content.length == stanza.payload().length
                 ? stanza
-                : stanza(kindAndType(stanza), stanza.to(), stanza.from(), stanza.id(), stanza.lang(), Payload.of(content));
+                : stanza(
+                        kindAndType(stanza),
+                        stanza.to(),
+                        stanza.from(),
+                        stanza.id(),
+                        stanza.lang(),
+                        Payload.of(content));
     }
 
     /** Reads the remaining bytes as a stanza's payload. */

@@ -56,7 +56,9 @@ public final class ContentNamespace {
     /** A character reference can spell any part of a namespace. */
     private static boolean mayDeclare(byte[] content) {
         for (int at = 0; at < content.length - 1; at++) {
-            if (content[at] == 'j' ? startsWith(content, at, COMMON_START) : content[at] == '&' && content[at + 1] == '#') {
+            if (content[at] == 'j'
+                    ? startsWith(content, at, COMMON_START)
+                    : content[at] == '&' && content[at + 1] == '#') {
                 return true;
             }
         }

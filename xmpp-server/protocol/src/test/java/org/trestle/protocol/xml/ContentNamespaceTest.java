@@ -62,11 +62,14 @@ final class ContentNamespaceTest {
         String kept = "<forwarded xmlns='urn:xmpp:forward:0' a='>'><x/><message xmlns='jabber:client'><body>old</body>"
                 + "</message></forwarded><![CDATA[<body xmlns='jabber:client'>]]>";
         String text = "<text xmlns='urn:other'><b xmlns='jabber:client'/></text>";
-        String content = kept + "<error>" + text + "<a xmlns='jabber:client' b='/>'/></error><thread xmlns='jabber:client'/>";
+        String content =
+                kept + "<error>" + text + "<a xmlns='jabber:client' b='/>'/></error><thread xmlns='jabber:client'/>";
 
         Stanza stanza = read(Namespaces.CLIENT, token(Namespaces.CLIENT, "<message>" + content + "</message>"));
 
-        assertEquals(kept + "<error>" + text + "<a b='/>'/></error><thread/>", stanza.content().xml());
+        assertEquals(
+                kept + "<error>" + text + "<a b='/>'/></error><thread/>",
+                stanza.content().xml());
     }
 
     @Test

@@ -93,7 +93,9 @@ public final class ConfigMerger {
         ConfigValue value = values.get(option);
         try {
             if (render(value).contains("${")) {
-                value = parse(text).resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true)).getValue(option);
+                value = parse(text)
+                        .resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true))
+                        .getValue(option);
             }
             if (value instanceof ConfigList list) {
                 return list.unwrapped().stream().map(String::valueOf).toList();
@@ -186,7 +188,8 @@ public final class ConfigMerger {
 
     /** Reads neither included files nor the environment, because those of the program's host are meant. */
     private static Config parse(String text) {
-        return ConfigFactory.parseString(text, ConfigParseOptions.defaults().setIncluder(new HoconValue.IgnoringIncluder()));
+        return ConfigFactory.parseString(
+                text, ConfigParseOptions.defaults().setIncluder(new HoconValue.IgnoringIncluder()));
     }
 
     private static Map<String, ConfigValue> values(String text) {

@@ -39,7 +39,8 @@ final class ComponentProtocol implements StreamProtocolHandler {
     private String content = Namespaces.COMPONENT;
     private StanzaReader reader = StanzaReader.ofComponent(null);
 
-    ComponentProtocol(StreamLifecycleHandler stream, ComponentStreamBackend host, int clientPort, boolean allowsPlaintext) {
+    ComponentProtocol(
+            StreamLifecycleHandler stream, ComponentStreamBackend host, int clientPort, boolean allowsPlaintext) {
         this.stream = stream;
         this.host = host;
         this.clientPort = clientPort;

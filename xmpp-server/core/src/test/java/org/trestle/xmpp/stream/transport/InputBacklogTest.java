@@ -71,7 +71,9 @@ final class InputBacklogTest {
         byte[] content = new byte[random.nextInt(4)];
         random.nextBytes(content);
         return new Token.Child(
-                new StartTag(usually("a", "b"), usually("message", "iq"), attributes, usually("a", "b")), content, rarely());
+                new StartTag(usually("a", "b"), usually("message", "iq"), attributes, usually("a", "b")),
+                content,
+                rarely());
     }
 
     private boolean rarely() {

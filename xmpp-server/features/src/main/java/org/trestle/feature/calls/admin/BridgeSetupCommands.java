@@ -183,7 +183,11 @@ public final class BridgeSetupCommands implements Subsystem {
         String earlierName = earlier == null
                 ? null
                 : GatewayStore.componentAt(services.cluster().tables(), earlier);
-        String name = given != null ? given : earlierName != null ? earlierName : defaultName(services.cluster().self());
+        String name = given != null
+                ? given
+                : earlierName != null
+                        ? earlierName
+                        : defaultName(services.cluster().self());
         CallBridge bridge = parts.callBridges()
                 .find(ComponentArguments.name(services.cluster().tables(), name));
         boolean replaces = earlierName != null && (bridge == null || !earlierName.equals(bridge.name()));

@@ -91,7 +91,13 @@ public record HistoryEntry(
             GroupMessage stored = (GroupMessage) RoomEvent.readAll(in).get(0);
             byte[] content = Payload.translated(stored.content()).bytes();
             GroupMessage message = new GroupMessage(
-                    stored.nick(), stored.session(), stored.occupant(), stored.id(), stored.lang(), content, stored.at());
+                    stored.nick(),
+                    stored.session(),
+                    stored.occupant(),
+                    stored.id(),
+                    stored.lang(),
+                    content,
+                    stored.at());
             if (in.available() == 0) {
                 return new HistoryEntry(message, "", false, null);
             }
