@@ -18,6 +18,7 @@ import org.trestle.deploy.support.DomainCertificate;
 import org.trestle.deploy.support.Namespaces;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.ProcessCluster;
+import org.trestle.deploy.support.Shell;
 
 /**
  * HAProxy on its own machine in front of the machines 1 to 3. It runs the example of the distribution, with the replacements that the
@@ -52,7 +53,7 @@ public final class ClusterHaproxy implements AutoCloseable {
         Path config = Files.writeString(
                 directory.resolve("haproxy.cfg"), "global\n    stats socket " + socket + " level admin\n" + example);
         List<String> command = new ArrayList<>(network.wrapper(machine));
-        command.addAll(List.of("haproxy", "-db", "-n", "200", "-f", config.toString()));
+        command.addAll(List.of("haproxy", "-W", "-db", "-n", "200", "-f", config.toString()));
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
@@ -105,6 +106,16 @@ public final class ClusterHaproxy implements AutoCloseable {
         }
     }
 
+    /** Reloads as {@code systemctl reload haproxy} does, and waits until the former process has stopped its health checks. */
+    void reload() throws IOException, InterruptedException {
+        int logged = log().length();
+        Shell.run("sh", "-c", "kill -USR2 " + process.pid());
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "HAProxy has reloaded: " + log(),
+                () -> log().substring(logged).contains("trestle_alive stopped"));
+    }
+
     public String log() {
         try {
             return Files.readString(log);
@@ -115,6 +126,8 @@ public final class ClusterHaproxy implements AutoCloseable {
 
     @Override
     public void close() {
+        List<ProcessHandle> workers = process.descendants().toList();
         process.destroyForcibly().onExit().join();
+        workers.forEach(ProcessHandle::destroyForcibly);
     }
 }

@@ -13,6 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.deploy.support.DomainCertificate;
 import org.trestle.deploy.support.Namespaces;
 import org.trestle.deploy.support.NodeProcess;
@@ -73,14 +76,22 @@ final class HaproxyFailoverIT {
         closing.close();
     }
 
-    @Test
-    void aPowerLossClosesAllStreamsOfTheNode() throws Exception {
-        try (Streams streams = new Streams(1)) {
+    @ParameterizedTest(name = "after a reload: {0}")
+    @ValueSource(booleans = {false, true})
+    void aPowerLossClosesTheIdleAndBusyStreamsOfTheNode(boolean reloaded) throws Exception {
+        try (Streams idle = new Streams(1);
+                Streams busy = new Streams(1)) {
+            if (reloaded) {
+                proxy.reload();
+                idle.assertServed();
+            }
             long begun = System.nanoTime();
             network.setLinkUp(1, false);
+            busy.ping();
             cluster.node(1).kill();
 
-            for (RawClient stream : streams.all()) {
+            for (RawClient stream :
+                    Stream.concat(idle.all().stream(), busy.all().stream()).toList()) {
                 IOException end = assertThrows(IOException.class, () -> stream.await("</stream:error>"));
                 assertFalse(end instanceof SocketTimeoutException, proxy::log);
             }
@@ -97,15 +108,19 @@ final class HaproxyFailoverIT {
     @Test
     void aSlowNodeKeepsItsStreams() throws Exception {
         NodeProcess slow = cluster.follower();
-        try (Streams streams = new Streams(cluster.nodes().indexOf(slow) + 1)) {
+        int number = cluster.nodes().indexOf(slow) + 1;
+        try (Streams idle = new Streams(number);
+                Streams busy = new Streams(number)) {
             slow.freeze();
             try {
+                busy.ping();
                 Thread.sleep(PAUSE.toMillis()); // This is the duration of the fault.
             } finally {
                 slow.thaw();
             }
 
-            streams.assertServed();
+            idle.assertServed();
+            busy.assertServed();
         }
     }
 
@@ -171,6 +186,13 @@ final class HaproxyFailoverIT {
 
         List<RawClient> all() {
             return List.of(client, webSocket, component);
+        }
+
+        /** Sends data that TCP must get acknowledged, which suspends its keepalive probes. */
+        void ping() throws IOException {
+            client.write(" ");
+            RawWebSocket.sendFrame(webSocket, PING.formatted("").replace("'ping'", "'busy'"));
+            component.write(" ");
         }
 
         void assertServed() throws IOException {

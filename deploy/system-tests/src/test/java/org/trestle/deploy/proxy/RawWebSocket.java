@@ -29,6 +29,11 @@ final class RawWebSocket {
 
     /** Sends a text frame whose mask is zero (RFC 6455 5.2). */
     static void exchangeFrame(RawClient client, String xml, String expected) throws IOException {
+        sendFrame(client, xml);
+        client.await(expected);
+    }
+
+    static void sendFrame(RawClient client, String xml) throws IOException {
         byte[] payload = xml.getBytes(StandardCharsets.UTF_8);
         assertTrue(payload.length < 126, "the frame needs an extended length");
         client.write(ByteBuffer.allocate(6 + payload.length)
@@ -37,6 +42,5 @@ final class RawWebSocket {
                 .putInt(0)
                 .put(payload)
                 .array());
-        client.await(expected);
     }
 }
