@@ -191,7 +191,7 @@ public final class Capabilities {
                             core.store, new PostgresAdministration(core.runtime.store, node.cluster()))),
             capability(MigrationCapability.DECLARATION),
             capability(DrainCapability.DECLARATION, (node, core) -> core.forDrains()),
-            capability(FloatingAddressCapability.DECLARATION),
+            capability(FloatingAddressCapability.DECLARATION, (node, core) -> core.forFloatingAddresses()),
             capability(SiteCapability.DECLARATION, (node, core) -> core.forSites()),
             capability(
                     EdgeCapability.DECLARATION,

@@ -38,6 +38,7 @@ import org.trestle.operations.diagnostics.support.NodeInfoCollector;
 import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.operations.drain.DrainCapability;
 import org.trestle.operations.drain.NodeDrain;
+import org.trestle.operations.floating.FloatingAddressMonitor;
 import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.restart.InstalledConfigCheck;
 import org.trestle.operations.sites.SiteAnalyzer;
@@ -187,6 +188,7 @@ final class NodeCore {
                 pkiFiles,
                 services.xmpp,
                 monitoring.restarts,
+                runtime.floatingMonitor::statuses,
                 cluster,
                 address -> NodeAddressUpdater.adopt(config.node(), runtime.network, address),
                 cluster.certificates(),
@@ -251,6 +253,11 @@ final class NodeCore {
                 InstalledConfigCheck.ofThisProcess(options.arguments())::require,
                 () -> runtime.store.health().isComplete(),
                 services.edges.control());
+    }
+
+    FloatingAddressMonitor forFloatingAddresses() {
+        runtime.host.setServes(services.service::acceptsClients);
+        return runtime.floatingMonitor;
     }
 
     SiteCapability.Parts forSites() {

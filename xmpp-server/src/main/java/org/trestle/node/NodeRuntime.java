@@ -32,8 +32,10 @@ import org.trestle.net.PlacingLoopGroup;
 import org.trestle.operations.cluster.ClusterConfig;
 import org.trestle.operations.cluster.NodeAddressUpdater;
 import org.trestle.operations.diagnostics.metrics.MetricDescriptions;
+import org.trestle.operations.floating.FloatingAddressMonitor;
 import org.trestle.operations.floating.FloatingAddressQuery;
 import org.trestle.operations.floating.HalfOpenConnections;
+import org.trestle.operations.floating.LocalHostReporter;
 import org.trestle.operations.sharedport.SharedPortSubsystem;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.NodeConfig;
@@ -77,7 +79,9 @@ final class NodeRuntime {
     final PageFiles pages;
     final HostNetworkMonitor network;
     final ClusterNode cluster;
+    final LocalHostReporter host;
     final FloatingAddressQuery floatingAddresses;
+    final FloatingAddressMonitor floatingMonitor;
     final ClusterWideSettingsStore settings;
     final ReplicatedStore store;
     final PostgresArchiveStorage database;
@@ -134,10 +138,14 @@ final class NodeRuntime {
         timers = cluster.timers();
         started.add("cluster", () -> await(cluster.close()));
         NodeAddressUpdater.follow(config.node(), network, cluster);
-        floatingAddresses = new FloatingAddressQuery(cluster, network::current);
+        host = new LocalHostReporter(network);
+        floatingAddresses = new FloatingAddressQuery(cluster, host::report);
+        floatingMonitor = new FloatingAddressMonitor(
+                cluster, floatingAddresses, timers, new BackgroundTaskHealth("floating-address-holders", metrics));
         started.add(
                 "half-open connections",
-                new HalfOpenConnections(cluster, ((PlacingLoopGroup) loops).serverSockets(), network, metrics));
+                new HalfOpenConnections(
+                        cluster, ((PlacingLoopGroup) loops).serverSockets(), network, floatingAddresses, metrics));
         started.add("disk stall detection", watchDisks(options, cluster, records));
         settings = new ClusterWideSettingsStore(
                 cluster.tables(), tables -> Capability.reservedDomains(Capabilities.declarations(), tables));

@@ -113,7 +113,14 @@ final class WitnessWiring {
                 new HostChecks(() -> HostResources.now(config.data()), () -> FlushTimeCheck.ofThisNode(cluster))));
         started.add("doctor", doctor);
         ClusterCommands membership = new ClusterCommands(
-                cluster, cluster, files, XmppServiceToggle.NONE, restartMonitor, null, optionsCheck::warnAfterJoin);
+                cluster,
+                cluster,
+                files,
+                XmppServiceToggle.NONE,
+                restartMonitor,
+                List::of,
+                null,
+                optionsCheck::warnAfterJoin);
         MachineCommands machines = new MachineCommands(
                 cluster, cluster, address -> NodeAddressUpdater.adopt(config.node(), network, address));
         RestartSlotCommands restarts = new RestartSlotCommands(

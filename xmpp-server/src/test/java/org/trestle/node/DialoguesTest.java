@@ -177,6 +177,12 @@ final class DialoguesTest {
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();
+            case "this node has all floating addresses, and the others run no keepalived" ->
+                node.floatingAddresses().set(1, "10.61.7.31 10.61.7.32 10.61.7.33", "", "");
+            case "all nodes run keepalived, and one floating address is gone" ->
+                node.floatingAddresses().set(3, "10.61.7.31", "10.61.7.32", "");
+            case "all nodes run keepalived, and another floating address is gone" ->
+                node.floatingAddresses().set(3, "10.61.7.31", "", "");
             case "both sites have taken over" -> node.machines.takeOverTwice(node.sites);
             case "a clone of the second node runs" -> node.machines.cloneSecond();
             case "this node is a clone" -> node.machines.becomeClone();

@@ -137,7 +137,7 @@ import org.trestle.operations.drain.RestartMonitor;
 import org.trestle.operations.drain.RestartSlotCommands;
 import org.trestle.operations.drain.SiteDrain;
 import org.trestle.operations.drain.SiteDrainCommands;
-import org.trestle.operations.floating.FloatingAddresses;
+import org.trestle.operations.floating.FloatingAddressCapability;
 import org.trestle.operations.options.OptionsCheck;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.FakeNodeRpc;
@@ -221,6 +221,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     final List<DiagnosticFinding> hostFindings = new ArrayList<>();
     final FakeMachines machines = new FakeMachines(this);
     final FakeSites sites = new FakeSites(this);
+    final FakeFloatingAddresses floating = new FakeFloatingAddresses(cluster());
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
                     new ClusterAlarms(
@@ -228,6 +229,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                             new MemberStartCommandCache(cluster(), "systemctl start trestle"),
                             member -> null),
                     sites.alarms(cluster()),
+                    floating.monitor,
                     () -> localAlarms),
             new FrozenTimers());
     private final ActivityMonitor watch;
@@ -425,6 +427,14 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         return new SessionQuery(clusterOf(node), entries, all::stream, journal, Runnable::run);
     }
 
+    /** Lets the other two nodes report their floating addresses. */
+    FakeFloatingAddresses floatingAddresses() {
+        floating.answerFor(clusterOf(second));
+        FakeNodeRpc third = others.computeIfAbsent(THIRD, absent -> new FakeNodeRpc(Map.of()));
+        floating.answerFor(new FakeNodeCluster(THIRD, third, directory, this));
+        return floating;
+    }
+
     private Cluster clusterOf(NodeRpc rpc) {
         return new FakeNodeCluster(rpc.equals(second) ? SECOND : SELF, rpc, directory, this);
     }
@@ -558,6 +568,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         new DeletedAccountTombstones(tables)));
         fakes.parts(BackupScheduleCapability.DECLARATION, FakeBackupSchedule.parts(cluster, snapshots, data));
         fakes.parts(StoreCapability.DECLARATION, new StoreCapability.Parts(store, new FakePostgresControl()));
+        fakes.parts(FloatingAddressCapability.DECLARATION, floating.monitor);
         fakes.parts(SiteCapability.DECLARATION, sites.parts(cluster));
         fakes.parts(EdgeCapability.DECLARATION, FakeEdges.parts(cluster, identities));
         fakes.parts(UploadCapability.DECLARATION, FakeFileTransfer.uploads(cluster, data));
@@ -570,7 +581,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.commands(
                 ClusterCapability.DECLARATION,
                 ClusterCommands.definitions(),
-                new ClusterCommands(cluster, this, pkiFiles, this, restarts, null, request -> {}));
+                new ClusterCommands(
+                        cluster, this, pkiFiles, this, restarts, floating.monitor::statuses, null, request -> {}));
         fakes.commands(
                 ClusterCapability.DECLARATION,
                 MachineCommands.definitions(),
@@ -633,15 +645,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     private void addDrainCommands(Fakes fakes, RestartMonitor restarts) {
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
-                cluster(),
-                this,
-                turn,
-                5223,
-                0,
-                0,
-                () -> CompletableFuture.completedFuture(FloatingAddresses.NONE),
-                host -> true,
-                new FrozenTimers()));
+                cluster(), this, turn, 5223, 0, 0, floating.query::query, host -> true, new FrozenTimers()));
         SiteDrain siteDrain = new SiteDrain(new SiteDrain.Dependencies(
                 cluster(),
                 drain,
@@ -655,7 +659,13 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.commands(
                 drains,
                 RestartSlotCommands.definitions(),
-                new RestartSlotCommands(cluster(), new FrozenTimers(), restarts, () -> {}, () -> true, List::of));
+                new RestartSlotCommands(
+                        cluster(),
+                        new FrozenTimers(),
+                        restarts,
+                        drain::requireMovableAddressesForRestart,
+                        () -> true,
+                        List::of));
         fakes.commands(drains, SiteDrainCommands.definitions(), new SiteDrainCommands(siteDrain));
     }
 

@@ -71,6 +71,9 @@ public interface Cluster {
     /** The log says whether a node or the component itself has ended a component's connection. */
     int LEVEL_COMPONENT_GRACE = LEVEL_DIRECT_BRIDGES;
 
+    /** Every member reports whether its host could take over a floating address, and the cluster records those addresses. */
+    int LEVEL_HOST_REPORTS = LEVEL_DIRECT_BRIDGES;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
 

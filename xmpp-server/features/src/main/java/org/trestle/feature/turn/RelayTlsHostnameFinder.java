@@ -1,9 +1,9 @@
 package org.trestle.feature.turn;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ public final class RelayTlsHostnameFinder implements AutoCloseable {
 
     private final Supplier<List<String>> names;
     private final Supplier<@Nullable RelayAddressPlan> plan;
+    private final Supplier<Set<String>> floating;
     private final Resolver resolver;
     private final Timers timers;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
@@ -45,15 +47,22 @@ public final class RelayTlsHostnameFinder implements AutoCloseable {
         return newThread;
     });
     private volatile String found = "";
+    private volatile Set<String> lastFloating = Set.of();
 
     /**
      * @param names supplies the current names of the certificate
      * @param plan supplies the plan of the running relay, or null while none is running
+     * @param floating supplies the cluster's floating addresses
      */
     public RelayTlsHostnameFinder(
-            Supplier<List<String>> names, Supplier<@Nullable RelayAddressPlan> plan, Resolver resolver, Timers timers) {
+            Supplier<List<String>> names,
+            Supplier<@Nullable RelayAddressPlan> plan,
+            Supplier<Set<String>> floating,
+            Resolver resolver,
+            Timers timers) {
         this.names = names;
         this.plan = plan;
+        this.floating = floating;
         this.resolver = resolver;
         this.timers = timers;
     }
@@ -77,17 +86,25 @@ public final class RelayTlsHostnameFinder implements AutoCloseable {
         }
     }
 
+    /** Starts a lookup if the floating addresses have changed since the last one. */
+    public void followFloatingAddresses() {
+        if (!floating.get().equals(lastFloating)) {
+            refresh();
+        }
+    }
+
     /** Returns a name in the certificate that resolves to this relay, or an empty string if none is known. */
     public String found() {
         return found;
     }
 
     private void search() {
+        lastFloating = floating.get();
         RelayAddressPlan where = plan.get();
         if (where == null) {
             return;
         }
-        String now = search(where, names.get(), resolver);
+        String now = search(where, names.get(), lastFloating, resolver);
         if (!now.equals(found)) {
             log.info("advertising {} to clients for TURN over TLS", now.isEmpty() ? "the relay's address" : now);
             found = now;
@@ -95,31 +112,38 @@ public final class RelayTlsHostnameFinder implements AutoCloseable {
     }
 
     /**
-     * Returns the first of {@code names} that resolves to one of the relay's listen addresses or to its advertised
-     * address. Returns an empty string if none does.
+     * Returns the first of {@code names} that resolves to one of the relay's listen addresses or to its advertised address, or an empty
+     * string. A name that leads to a floating address is unsuitable, because it may lead to another relay at any time.
      */
-    static String search(RelayAddressPlan where, List<String> names, Resolver resolver) {
+    static String search(RelayAddressPlan where, List<String> names, Set<String> floating, Resolver resolver) {
         Set<InetAddress> relayAddresses = new HashSet<>(where.listen());
         relayAddresses.add(where.advertisedAddress());
+        Predicate<InetAddress> moves = address ->
+                floating.contains(NetUtil.toAddressString(address)) && !address.equals(where.advertisedAddress());
+        // Hosts often map their own name to a loopback address in /etc/hosts. That hides whether the name is a floating
+        // one.
+        Predicate<InetAddress> isRelay =
+                address -> address.isLoopbackAddress() ? floating.isEmpty() : relayAddresses.contains(address);
         return names.stream()
                 .limit(MAX_NAMES)
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .filter(name -> HostName.problem(name) == null)
                 .filter(name -> where.advertisedAddress().isLoopbackAddress() || !name.equals("localhost"))
-                .filter(name -> resolvesTo(relayAddresses, name, resolver))
+                .filter(name -> {
+                    List<InetAddress> addresses = resolve(name, resolver);
+                    return addresses.stream().anyMatch(isRelay)
+                            && addresses.stream().noneMatch(moves);
+                })
                 .findFirst()
                 .orElse("");
     }
 
-    private static boolean resolvesTo(Set<InetAddress> relayAddresses, String name, Resolver resolver) {
+    private static List<InetAddress> resolve(String name, Resolver resolver) {
         try {
-            // A loopback address also counts as this relay, because hosts often map their own name to one in
-            // /etc/hosts.
-            return Arrays.stream(resolver.addresses(name))
-                    .anyMatch(address -> relayAddresses.contains(address) || address.isLoopbackAddress());
+            return List.of(resolver.addresses(name));
         } catch (UnknownHostException failure) {
             log.debug("{} does not resolve", name);
-            return false;
+            return List.of();
         }
     }
 

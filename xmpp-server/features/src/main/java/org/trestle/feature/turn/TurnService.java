@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,7 @@ import org.trestle.runtime.network.AdvertisedAddress;
 import org.trestle.runtime.network.HostNetworkMonitor;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.pki.PkiDirectory;
+import org.trestle.runtime.ports.FloatingAddressStore;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
 import org.trestle.runtime.relay.NatBypassRoutePlanner;
 import org.trestle.runtime.relay.RelayAddressPlan;
@@ -91,8 +93,8 @@ public final class TurnService implements TurnAdminOperations {
         this.identity = new TurnTlsIdentityProvider(dependencies, state);
         this.launcher = new RelayLauncher(dependencies, identity, journal);
         this.relay = new RelayLifecycle(dependencies, launcher, identity, this::realm, state);
-        this.nameFinder =
-                new RelayTlsHostnameFinder(identity::names, relay::plan, dependencies.names(), dependencies.timers());
+        this.nameFinder = new RelayTlsHostnameFinder(
+                identity::names, relay::plan, this::floatingAddresses, dependencies.names(), dependencies.timers());
         this.realms = dependencies.tables().watchRealm(() -> relay.later(relay::refresh));
         this.credentialChanges = dependencies.tables().onCredentialsChange(journal::onCredentialsChanged);
     }
@@ -102,7 +104,10 @@ public final class TurnService implements TurnAdminOperations {
         relay.begin();
         dependencies.relays().begin(relay::relay, relay.draining()::isDraining, this::names, clusterAddresses());
         nameFinder.begin();
-        dependencies.network().onPoll(network -> relay.followAddresses(this::onRelayMoved));
+        dependencies.network().onPoll(network -> {
+            relay.followAddresses(this::onRelayMoved);
+            nameFinder.followFloatingAddresses();
+        });
         // The node reports its readiness on the same thread, and therefore after the relay has started.
         servingChanges = dependencies.cluster().onServing(serves -> {
             if (serves) {
@@ -113,6 +118,13 @@ public final class TurnService implements TurnAdminOperations {
                 });
             }
         });
+    }
+
+    private Set<String> floatingAddresses() {
+        Set<String> all =
+                new HashSet<>(new FloatingAddressStore(dependencies.cluster().tables()).all());
+        all.addAll(dependencies.network().current().floating());
+        return all;
     }
 
     private void onRelayMoved() {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,8 @@ final class RelayTlsHostnameFinderTest {
             "outside.example.com", List.of("203.0.113.9"),
             "own.example.com", List.of("127.0.1.1"),
             "localhost", List.of("127.0.0.1")));
+
+    private Set<String> floating = Set.of();
 
     private InetAddress[] addresses(String name) throws UnknownHostException {
         List<String> found = dns.get(name);
@@ -57,7 +60,7 @@ final class RelayTlsHostnameFinderTest {
     }
 
     private String found(RelayAddressPlan plan, String... names) {
-        return RelayTlsHostnameFinder.search(plan, List.of(names), this::addresses);
+        return RelayTlsHostnameFinder.search(plan, List.of(names), floating, this::addresses);
     }
 
     /** Nodes may share a certificate with all of their names. */
@@ -75,6 +78,28 @@ final class RelayTlsHostnameFinderTest {
     void acceptsANameThatResolvesToLoopback() throws Exception {
         assertEquals("own.example.com", found(plan("10.61.7.3", null), "localhost", "own.example.com"));
         assertEquals("localhost", found(plan("127.0.0.1", null), "localhost"));
+    }
+
+    @Test
+    void neverSelectsANameThatMayLeadToAFloatingAddress() throws Exception {
+        dns.put("vip.example.com", List.of("10.61.7.31"));
+        dns.put("both.example.com", List.of("10.61.7.1", "10.61.7.32"));
+        floating = Set.of("10.61.7.31", "10.61.7.32");
+        RelayAddressPlan fixed = plan("10.61.7.1", null);
+        InetAddress own = fixed.localAddress();
+        RelayAddressPlan both = new RelayAddressPlan(
+                List.of("0.0.0.0"),
+                List.of(own, InetAddress.getByName("10.61.7.31"), InetAddress.getByName("127.0.1.1")),
+                3478,
+                5349,
+                0,
+                0,
+                own,
+                null,
+                null,
+                fixed.config());
+        assertEquals("", found(both, "vip.example.com", "both.example.com", "own.example.com"));
+        assertEquals("turn1.example.com", found(both, "vip.example.com", "own.example.com", "turn1.example.com"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.trestle.operations.cluster;
 
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.keys.ClusterKey;
@@ -11,6 +12,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.bus.FrameMemoryBudget;
+import org.trestle.operations.floating.FloatingAddressHealth.AddressStatus;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -35,6 +37,7 @@ public final class ClusterCapability {
                             parts.files(),
                             parts.xmpp(),
                             parts.blockedRestarts(),
+                            parts.floatingAddresses(),
                             new NodeInvitationCreators(node),
                             parts.afterJoin()))
             .commands(
@@ -147,6 +150,7 @@ public final class ClusterCapability {
             PkiFileResolver files,
             XmppServiceToggle xmpp,
             AlarmTracker.Source blockedRestarts,
+            Supplier<List<AddressStatus>> floatingAddresses,
             MachineRecovery machines,
             MachineCommands.OwnAddress ownAddress,
             ClusterCertificates certificates,

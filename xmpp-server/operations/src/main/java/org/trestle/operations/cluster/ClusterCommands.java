@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.address.IdnConverter;
@@ -21,6 +22,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateFingerprint;
+import org.trestle.operations.floating.FloatingAddressHealth.AddressStatus;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
@@ -108,6 +110,7 @@ public final class ClusterCommands implements Subsystem {
     private final PkiFileResolver files;
     private final XmppServiceToggle service;
     private final AlarmTracker.Source blockedRestarts;
+    private final Supplier<List<AddressStatus>> floatingAddresses;
     private final @Nullable NodeInvitationCreators creators;
     private final Consumer<ConsoleRequest> afterJoin;
     private final MemberBuilds builds;
@@ -125,6 +128,7 @@ public final class ClusterCommands implements Subsystem {
             PkiFileResolver files,
             XmppServiceToggle service,
             AlarmTracker.Source blockedRestarts,
+            Supplier<List<AddressStatus>> floatingAddresses,
             @Nullable NodeInvitationCreators creators,
             Consumer<ConsoleRequest> afterJoin) {
         this.cluster = cluster;
@@ -132,6 +136,7 @@ public final class ClusterCommands implements Subsystem {
         this.files = files;
         this.service = service;
         this.blockedRestarts = blockedRestarts;
+        this.floatingAddresses = floatingAddresses;
         this.creators = creators;
         this.afterJoin = afterJoin;
         this.builds = new MemberBuilds(cluster, BuildInfo.CURRENT);
@@ -235,6 +240,7 @@ public final class ClusterCommands implements Subsystem {
                 new DrainingNodes(cluster.tables()).all().keySet(),
                 memberBuilds,
                 blockedRestarts.now(),
+                floatingAddresses.get(),
                 cluster.level(),
                 request.has(CheckResult.OPTION));
     }

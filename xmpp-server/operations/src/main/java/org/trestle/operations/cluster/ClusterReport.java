@@ -23,6 +23,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
+import org.trestle.operations.floating.FloatingAddressHealth.AddressStatus;
 import org.trestle.operations.sites.Site;
 import org.trestle.operations.sites.SiteCommands;
 import org.trestle.runtime.console.CheckResult;
@@ -48,6 +49,7 @@ public record ClusterReport(
         Set<NodeId> draining,
         Map<NodeId, BuildInfo> builds,
         List<Alarm> blockedRestarts,
+        List<AddressStatus> floatingAddresses,
         int level,
         boolean checked) {
     /** Tells the operator how to recover the cluster when this is the only surviving node. */
@@ -91,6 +93,11 @@ public record ClusterReport(
     private static final OutputFields<Clone> CLONE = OutputFields.<Clone>of()
             .with("of", OutputSchema.TEXT, Clone::original)
             .with("host", OutputSchema.TEXT, Clone::host);
+
+    private static final OutputFields<AddressStatus> FLOATING_ADDRESS = OutputFields.<AddressStatus>of()
+            .with("address", OutputSchema.TEXT, AddressStatus::address)
+            .with("holders", OutputSchema.list(OutputSchema.TEXT), AddressStatus::holders)
+            .optional("problem", OutputSchema.TEXT, AddressStatus::problem);
 
     /**
      * A member of the cluster.
@@ -179,6 +186,10 @@ public record ClusterReport(
                     report -> report.status().clones().isEmpty()
                             ? null
                             : report.status().clones())
+            .optional(
+                    "floatingAddresses",
+                    OutputSchema.list(FLOATING_ADDRESS),
+                    report -> report.floatingAddresses().isEmpty() ? null : report.floatingAddresses())
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
@@ -245,6 +256,7 @@ public record ClusterReport(
         }
         text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
         nodes(text);
+        floatingLines().forEach(line -> text.append(line).append('\n'));
         sites(text);
         versions(text);
         if (knownLevel() != null) {
@@ -287,10 +299,17 @@ public record ClusterReport(
             lines.add("  " + peer.name() + ": " + condition(peer) + location(peer)
                     + (build == null ? "" : ", version " + build.version()));
         }
+        floatingLines().forEach(line -> lines.add("  " + line));
         if (status.notice() != null) {
             lines.add("  Notice: " + status.notice());
         }
         return lines;
+    }
+
+    private List<String> floatingLines() {
+        return floatingAddresses.stream()
+                .map(address -> "Floating address " + address.text())
+                .toList();
     }
 
     private void nodes(StringBuilder text) {

@@ -1,5 +1,6 @@
 package org.trestle.operations.dns;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.operations.dns.ExpectedRecords.Floating;
 import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.operations.dns.ExpectedRecords.Relay;
 import org.trestle.operations.floating.FloatingAddresses;
@@ -80,9 +82,10 @@ public final class ClusterDnsTopologyProvider {
         boolean isNamedAfterProxy = servers.size() == 1 && isProxied.getAsBoolean();
         FloatingAddresses floating =
                 floatingAddresses.get().toCompletableFuture().join();
-        Map<NodeId, String> assigned =
+        Map<NodeId, List<String>> assigned =
                 floating.oneForEach(servers.stream().map(Peer::id).toList());
-        List<String> shared = floating.except(assigned.values());
+        List<String> shared = new ArrayList<>(floating.all());
+        assigned.values().forEach(shared::removeAll);
         for (Peer peer : servers) {
             nodes.add(new Node(
                             peer.name(),
@@ -91,7 +94,9 @@ public final class ClusterDnsTopologyProvider {
                             relay(peer),
                             !site.isEmpty() && !site.equals(peer.placement().site()),
                             isNamedAfterProxy ? null : publicNames.unshared(peer.id()))
-                    .withFloating(assigned.get(peer.id()), shared));
+                    .withAddresses(
+                            isListeningEverywhere() ? floating.fixedOf(peer.id()) : List.of(),
+                            new Floating(assigned.getOrDefault(peer.id(), List.of()), shared)));
         }
         List<String> federated = listen.server() == 0
                 ? List.of()
@@ -108,6 +113,11 @@ public final class ClusterDnsTopologyProvider {
                 listen.server());
     }
 
+    private boolean isListeningEverywhere() {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(listen.address());
+        return address != null && address.isAnyLocalAddress();
+    }
+
     private static String ascii(String domain) {
         return IdnConverter.host(domain);
     }
@@ -118,7 +128,9 @@ public final class ClusterDnsTopologyProvider {
                 .map(known -> new Relay(
                         known.relay().host(),
                         known.relay().port(),
-                        known.relay().tlsPort()))
+                        known.relay().tlsPort(),
+                        known.relay().ipv6Host(),
+                        known.relay().tlsHost()))
                 .findFirst()
                 .orElse(null);
     }
@@ -133,7 +145,7 @@ public final class ClusterDnsTopologyProvider {
                     relay == null ? Set.of(node.host()) : new HashSet<>(List.of(node.host(), relay.host()))) {
                 own.addAll(known(resolver, host));
             }
-            node.otherAddresses().forEach(host -> own.addAll(known(resolver, host)));
+            node.floating().all().forEach(host -> own.addAll(known(resolver, host)));
         }
         return addresses;
     }

@@ -109,17 +109,21 @@ public final class DnsCheck {
     }
 
     private CompletionStage<List<DiagnosticFinding>> found(ClusterTopology topology) {
-        List<Name> linkHosts =
-                links.candidates(topology).stream().map(DnsReply::name).toList();
-        return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology), linkHosts)
+        List<Name> otherHosts = new ArrayList<>(AddressRecordLinter.relayHosts(topology));
+        links.candidates(topology).forEach(host -> otherHosts.add(DnsReply.name(host)));
+        return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology), otherHosts)
                 .thenCombineAsync(
                         CompletableFuture.supplyAsync(() -> links.verify(topology), executor)
                                 .thenCompose(chosen -> chosen),
-                        (survey, chosen) -> DnsLinter.findings(
-                                survey,
-                                ExpectedRecords.lines(topology),
-                                ClusterDnsTopologyProvider.addresses(topology, resolver),
-                                chosen),
+                        (survey, chosen) -> Stream.concat(
+                                        DnsLinter.findings(
+                                                survey,
+                                                ExpectedRecords.lines(topology),
+                                                ClusterDnsTopologyProvider.addresses(topology, resolver),
+                                                chosen)
+                                                .stream(),
+                                        AddressRecordLinter.findings(survey, topology).stream())
+                                .toList(),
                         executor);
     }
 

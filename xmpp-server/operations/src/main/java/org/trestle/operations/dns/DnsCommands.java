@@ -87,7 +87,17 @@ public final class DnsCommands implements Subsystem {
     private static final OutputFields<List<Record>> RECORDS = OutputFields.lines(
             "records", RECORD, record -> TerminalEscaper.of(ZoneRecordFormat.format(record)), "nothing");
 
-    private record Expected(List<ZoneRecord> lines, String browsers) {}
+    private record Expected(List<ZoneRecord> lines, List<ZoneRecord> optional, String browsers) {
+        String text() {
+            StringBuilder text = new StringBuilder();
+            lines.forEach(line -> text.append(line).append('\n'));
+            if (!optional.isEmpty()) {
+                text.append("; if clients can reach the nodes over IPv6, publish these records too:\n");
+                optional.forEach(line -> text.append("; ").append(line).append('\n'));
+            }
+            return text + "; " + browsers + "\n";
+        }
+    }
 
     private static final OutputFields<ZoneRecord> LINE = OutputFields.<ZoneRecord>of()
             .with("name", OutputSchema.TEXT, ZoneRecord::owner)
@@ -97,10 +107,12 @@ public final class DnsCommands implements Subsystem {
 
     private static final OutputFields<Expected> EXPECTED = OutputFields.<Expected>of()
             .with("records", OutputSchema.list(LINE), Expected::lines)
+            .optional(
+                    "optionalRecords",
+                    OutputSchema.list(LINE),
+                    expected -> expected.optional().isEmpty() ? null : expected.optional())
             .with("browsers", OutputSchema.TEXT, Expected::browsers)
-            .withText(expected ->
-                    expected.lines().stream().map(line -> line + "\n").collect(Collectors.joining()) + "; "
-                            + expected.browsers() + "\n");
+            .withText(Expected::text);
 
     private static final OutputFields<ObservedFinding> SEEN = OutputFields.<ObservedFinding>of()
             .with(
@@ -260,8 +272,9 @@ public final class DnsCommands implements Subsystem {
                 : "browsers request https://" + domain
                         + "/.well-known/host-meta: configure the web server there to forward it to port "
                         + topology.webPort() + " of the nodes";
-        return new Expected(
-                publicZone ? ExpectedRecords.publicLines(topology) : ExpectedRecords.lines(topology), browsers);
+        return publicZone
+                ? new Expected(ExpectedRecords.publicLines(topology), List.of(), browsers)
+                : new Expected(ExpectedRecords.lines(topology), ExpectedRecords.optionalLines(topology), browsers);
     }
 
     private static String text(Report report) {

@@ -395,11 +395,11 @@ final class DnsLinter {
     }
 
     private String address(Name target) {
-        return lines.stream()
+        String records = lines.stream()
                 .filter(line -> !line.type().equals("SRV") && line.owner().equalsIgnoreCase(target.toString()))
-                .findFirst()
-                .map(line -> "publish:\n" + line)
-                .orElse("publish its address: " + target + " IN A <address>");
+                .map(ZoneRecord::toString)
+                .collect(Collectors.joining("\n"));
+        return records.isEmpty() ? "publish its address: " + target + " IN A <address>" : "publish:\n" + records;
     }
 
     private static String describe(Set<InetAddress> addresses) {

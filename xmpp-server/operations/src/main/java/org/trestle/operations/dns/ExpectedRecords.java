@@ -1,5 +1,6 @@
 package org.trestle.operations.dns;
 
+import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -61,7 +62,7 @@ final class ExpectedRecords {
      * @param relay the node's TURN relay, or null while it runs none
      * @param isRemote whether it is outside the site whose clients read the records
      * @param publicName the node's public name, or null if it has none or the name is a load balancer's
-     * @param otherAddresses further addresses at which records may lead to the node, if the cluster has floating addresses
+     * @param fixed the addresses of its host that do not move, the best first; empty if they are unknown
      */
     record Node(
             String name,
@@ -70,7 +71,8 @@ final class ExpectedRecords {
             @Nullable Relay relay,
             boolean isRemote,
             @Nullable String publicName,
-            List<String> otherAddresses) {
+            List<String> fixed,
+            Floating floating) {
         Node(
                 String name,
                 String host,
@@ -78,30 +80,21 @@ final class ExpectedRecords {
                 @Nullable Relay relay,
                 boolean isRemote,
                 @Nullable String publicName) {
-            this(name, host, clientPort, relay, isRemote, publicName, List.of());
+            this(name, host, clientPort, relay, isRemote, publicName, List.of(), Floating.NONE);
         }
 
         Node(String name, String host, int clientPort, @Nullable Relay relay) {
             this(name, host, clientPort, relay, false, null);
         }
 
-        /**
-         * Returns the node as clients should see it in a cluster with floating addresses. A host name that is also the node's cluster
-         * address must not move, so it stays unless the node has another public name.
-         *
-         * @param own the floating address for this node's record, or null if there is not one for each node
-         * @param shared the floating addresses that are assigned to no node
-         */
-        Node withFloating(@Nullable String own, List<String> shared) {
-            List<String> others = new ArrayList<>(shared);
-            boolean hasOwnRecord =
-                    HostName.isAddress(host) || (publicName != null && !publicName.equalsIgnoreCase(host));
-            String published = host;
-            if (own != null) {
-                published = hasOwnRecord ? own : host;
-                others.add(hasOwnRecord ? host : own);
-            }
-            return new Node(name, published, clientPort, relay, isRemote, publicName, List.copyOf(others));
+        Node withAddresses(List<String> ofHost, Floating moving) {
+            return new Node(name, host, clientPort, relay, isRemote, publicName, ofHost, moving);
+        }
+
+        /** A host name that is also the node's cluster address must not move, so it stays unless the node has another public name. */
+        boolean isPublishedAsFloating() {
+            return !floating.own().isEmpty()
+                    && (HostName.isAddress(host) || (publicName != null && !publicName.equalsIgnoreCase(host)));
         }
 
         /** Returns the SRV priority of the node's main ports. Clients try lower values first. */
@@ -111,11 +104,35 @@ final class ExpectedRecords {
     }
 
     /**
+     * The floating addresses at which records may lead to a node.
+     *
+     * @param own those for the node's name, at most one of each IP version
+     * @param shared those that are assigned to no node
+     */
+    record Floating(List<String> own, List<String> shared) {
+        static final Floating NONE = new Floating(List.of(), List.of());
+
+        Stream<String> all() {
+            return Stream.concat(own.stream(), shared.stream());
+        }
+    }
+
+    /**
      * The TURN relay of a node.
      *
      * @param tlsPort 0 if the relay has no TLS port
+     * @param ipv6Host its further address, or an empty string
+     * @param tlsHost the name that is offered to TLS clients, or an empty string
      */
-    record Relay(String host, int port, int tlsPort) {}
+    record Relay(String host, int port, int tlsPort, String ipv6Host, String tlsHost) {
+        Relay(String host, int port, int tlsPort) {
+            this(host, port, tlsPort, "", "");
+        }
+
+        List<String> addresses() {
+            return ipv6Host.isEmpty() ? List.of(host) : List.of(host, ipv6Host);
+        }
+    }
 
     /** One DNS record that the zone should contain. */
     record ZoneRecord(String owner, String type, String data) {
@@ -162,7 +179,7 @@ final class ExpectedRecords {
         for (Node node : topology.nodes()) {
             Relay relay = node.relay();
             if (relay != null) {
-                String target = created.relayTarget(node, relay, primary);
+                String target = created.relayTarget(topology, node, relay);
                 created.service("_turn._udp." + primary, node.priority(), relay.port(), target);
                 created.service("_turn._tcp." + primary, node.priority(), relay.port(), target);
                 if (relay.tlsPort() != 0) {
@@ -171,6 +188,21 @@ final class ExpectedRecords {
             }
         }
         return Stream.concat(created.byOwner.values().stream().flatMap(List::stream), created.addresses.stream())
+                .toList();
+    }
+
+    /**
+     * Returns AAAA records for the nodes that are published at a fixed IPv4 address, and have an IPv6 address too. They are optional,
+     * because a node cannot know whether its clients reach that address.
+     */
+    static List<ZoneRecord> optionalLines(ClusterTopology topology) {
+        return topology.nodes().stream()
+                .filter(node -> !node.isPublishedAsFloating() && NetUtil.isValidIpV4Address(node.host()))
+                .flatMap(node -> node.fixed().stream()
+                        .filter(NetUtil::isValidIpV6Address)
+                        .limit(1)
+                        .map(ipv6 -> address(
+                                nameOf(node, node.host(), topology.domains().get(0)), ipv6)))
                 .toList();
     }
 
@@ -241,24 +273,39 @@ final class ExpectedRecords {
      * also serves the internal network.
      */
     private String target(Node node, String domain) {
-        if (!HostName.isAddress(node.host())) {
+        List<String> hosts = node.isPublishedAsFloating() ? node.floating().own() : List.of(node.host());
+        if (!HostName.isAddress(hosts.get(0))) {
             return node.host() + ".";
         }
-        String target = HostName.ofNode(node.name(), node.publicName(), node.host(), domain) + ".";
-        addresses.add(address(target, node.host()));
+        String target = nameOf(node, hosts.get(0), domain);
+        hosts.forEach(host -> addresses.add(address(target, host)));
         return target;
     }
 
-    private String relayTarget(Node node, Relay relay, String domain) {
-        if (!HostName.isAddress(relay.host())) {
-            return relay.host() + ".";
+    private static String nameOf(Node node, String address, String domain) {
+        return HostName.ofNode(node.name(), node.publicName(), address, domain) + ".";
+    }
+
+    private String relayTarget(ClusterTopology topology, Node node, Relay relay) {
+        String target = separateRelayName(topology, node);
+        if (target == null) {
+            return HostName.isAddress(relay.host())
+                    ? target(node, topology.domains().get(0))
+                    : relay.host() + ".";
         }
-        if (relay.host().equals(node.host())) {
-            return target(node, domain);
-        }
-        String target = "turn-" + HostName.ofNode(node.name(), null, relay.host(), domain) + ".";
-        addresses.add(address(target, relay.host()));
+        boolean hasIpv6 = node.floating().own().stream().anyMatch(NetUtil::isValidIpV6Address);
+        (hasIpv6 ? relay.addresses() : List.of(relay.host())).forEach(host -> addresses.add(address(target, host)));
         return target;
+    }
+
+    /** Returns the name for the address of a node's relay, or null if it needs none because another name leads there. */
+    static @Nullable String separateRelayName(ClusterTopology topology, Node node) {
+        Relay relay = node.relay();
+        return relay == null
+                        || !HostName.isAddress(relay.host())
+                        || (relay.host().equals(node.host()) && !node.isPublishedAsFloating())
+                ? null
+                : HostName.ofRelay(node.name(), topology.domains().get(0)) + ".";
     }
 
     private static ZoneRecord address(String owner, String address) {

@@ -40,7 +40,10 @@ public final class DrainCapability {
                 node.cluster(),
                 node.timers(),
                 parts.restarts(),
-                parts.startCheck(),
+                () -> {
+                    parts.drain().requireMovableAddressesForRestart();
+                    parts.startCheck().require();
+                },
                 () -> parts.drain().hasResumedStandbyRole()
                         && parts.isStoreComplete().getAsBoolean(),
                 node.hooks()::subsystems);

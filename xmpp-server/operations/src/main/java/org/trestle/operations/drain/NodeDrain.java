@@ -23,6 +23,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.feature.turn.TurnAdminOperations;
+import org.trestle.operations.floating.FloatingAddressHealth;
 import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.runtime.console.Await;
@@ -161,9 +162,44 @@ public final class NodeDrain {
         if (refusal != null && !force) {
             throw new ConsoleException(ErrorCategory.CONFLICT, refusal + "; nothing was changed");
         }
+        if (!on && !force) {
+            requireMovableAddresses(wait);
+        }
         synchronized (this) {
             begin(force);
             requested = true;
+        }
+    }
+
+    /** Refuses to strand a floating address. It waits briefly for a node that has rejoined, but does not accept clients yet. */
+    private void requireMovableAddresses(Duration wait) throws ConsoleException {
+        NodeId self = dependencies.cluster().self();
+        long end = dependencies.timers().nanos() + Math.min(wait.toNanos(), REJOIN_TIMEOUT.toNanos());
+        FloatingAddressHealth addresses = floatingAddresses();
+        while (addresses.objectionToDrain(self) != null
+                && !addresses.lacksBackup(self)
+                && dependencies.timers().nanos() - end < 0) {
+            Await.withoutTimeout(pause());
+            addresses = floatingAddresses();
+        }
+        refuseIf(addresses.objectionToDrain(self), "trestle node drain --force");
+    }
+
+    /** Refuses a planned restart whose drain would be refused because of a floating address. */
+    public void requireMovableAddressesForRestart() throws ConsoleException {
+        refuseIf(floatingAddresses().objectionToRestart(dependencies.cluster().self()), "trestle node restart --force");
+    }
+
+    private FloatingAddressHealth floatingAddresses() throws ConsoleException {
+        return new FloatingAddressHealth(
+                Await.withoutTimeout(dependencies.floatingAddresses().get()),
+                dependencies.cluster().status().servers());
+    }
+
+    private static void refuseIf(@Nullable String objection, String override) throws ConsoleException {
+        if (objection != null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, objection + ", or run \"" + override + "\"; nothing was changed");
         }
     }
 

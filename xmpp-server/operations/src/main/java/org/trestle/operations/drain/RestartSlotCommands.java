@@ -53,7 +53,7 @@ public final class RestartSlotCommands implements Subsystem {
                                         + report.blocked().get(0).remedy());
     }
 
-    /** Throws if the node could not start again. May block. */
+    /** Throws if the node could not start again, or must not stop. May block. */
     @FunctionalInterface
     public interface StartCheck {
         void require() throws ConsoleException;

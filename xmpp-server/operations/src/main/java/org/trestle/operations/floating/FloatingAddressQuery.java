@@ -7,30 +7,40 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.network.HostAddress;
-import org.trestle.runtime.network.HostNetwork;
+import org.trestle.runtime.ports.FloatingAddressStore;
 
 /** Asks the nodes which {@linkplain HostAddress#isFloating floating addresses} their hosts have now. Thread-safe. */
 public final class FloatingAddressQuery {
-    private static final String SUBJECT = "floating-addresses";
+    private static final String REPORT_SUBJECT = "host-report";
+    private static final String ADDRESSES_SUBJECT = "floating-addresses";
 
     private final Cluster cluster;
+    private final Supplier<HostReport> local;
+    private final FloatingAddressStore store;
 
-    /** @param network supplies the addresses of this host, and must not block */
-    public FloatingAddressQuery(Cluster cluster, Supplier<HostNetwork> network) {
+    /** @param local describes this host, and must not block */
+    public FloatingAddressQuery(Cluster cluster, Supplier<HostReport> local) {
         this.cluster = cluster;
+        this.local = local;
+        this.store = new FloatingAddressStore(cluster.tables());
         cluster.rpc()
                 .register(
-                        SUBJECT,
-                        request -> CompletableFuture.completedFuture(network.get().bindable().stream()
-                                .filter(HostAddress::isFloating)
-                                .map(HostAddress::text)
-                                .collect(Collectors.joining("\n"))
-                                .getBytes(StandardCharsets.UTF_8)));
+                        REPORT_SUBJECT,
+                        request -> CompletableFuture.completedFuture(local.get().encode()));
+        cluster.rpc()
+                .register(
+                        ADDRESSES_SUBJECT,
+                        request -> CompletableFuture.completedFuture(
+                                String.join("\n", local.get().floating()).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns whether this node knows of any floating address, without asking the others. */
+    boolean isInUse() {
+        return !local.get().floating().isEmpty() || !store.all().isEmpty();
     }
 
     /** Never fails. The result omits the nodes that do not answer. */
@@ -38,18 +48,24 @@ public final class FloatingAddressQuery {
         if (cluster.level() < Cluster.LEVEL_FLOATING_ADDRESSES) {
             return CompletableFuture.completedFuture(FloatingAddresses.NONE);
         }
-        Map<NodeId, List<String>> held = new ConcurrentHashMap<>();
+        Map<NodeId, HostReport> hosts = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(cluster.status().servers().stream()
                         .filter(Peer::up)
-                        .map(peer -> cluster.rpc()
-                                .call(peer.id(), SUBJECT, new byte[0])
-                                .thenAccept(reply -> held.put(
-                                        peer.id(),
-                                        new String(reply, StandardCharsets.UTF_8)
-                                                .lines()
-                                                .toList()))
+                        .map(peer -> ask(peer.id())
+                                .thenAccept(report -> hosts.put(peer.id(), report))
                                 .toCompletableFuture())
                         .toArray(CompletableFuture<?>[]::new))
-                .handle((all, unanswered) -> new FloatingAddresses(held));
+                .handle((all, unanswered) -> new FloatingAddresses(hosts, store.all()));
+    }
+
+    private CompletionStage<HostReport> ask(NodeId node) {
+        if (cluster.level() >= Cluster.LEVEL_HOST_REPORTS) {
+            return cluster.rpc().call(node, REPORT_SUBJECT, new byte[0]).thenApply(HostReport::decode);
+        }
+        return cluster.rpc().call(node, ADDRESSES_SUBJECT, new byte[0]).thenApply(reply -> {
+            List<String> floating =
+                    new String(reply, StandardCharsets.UTF_8).lines().toList();
+            return HostReport.of(floating);
+        });
     }
 }

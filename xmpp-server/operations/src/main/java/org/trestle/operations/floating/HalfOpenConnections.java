@@ -28,9 +28,10 @@ import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.network.HostNetworkMonitor;
 
 /**
- * Ends the connections that a lost node has left half-open, once this host has their address. Every node records the connections at
+ * Ends the connections that another node has left half-open, once this host has their address. Every node records the connections at
  * its floating addresses, and the others probe them when the log ends its epoch. The lease has then made that node close them,
  * even if it is only cut off. The records are independent of sessions and of the directory, which change at the loss.
+ * {@link AddressMoveHandler} covers an address that leaves a running node.
  *
  * <p>The class is thread-safe. Its own thread starts only when this node records a connection or receives a record.
  */
@@ -45,6 +46,7 @@ public final class HalfOpenConnections implements AutoCloseable {
     private final EndpointReplicaStore replicas;
     private final SocketProber prober;
     private final ProbeScheduler scheduler;
+    private final AddressMoveHandler moves;
     private final AtomicBoolean started = new AtomicBoolean();
     private final ScheduledExecutorService thread = new ScheduledThreadPoolExecutor(
             1, new DefaultThreadFactory("floating", true), new ThreadPoolExecutor.DiscardPolicy());
@@ -54,7 +56,11 @@ public final class HalfOpenConnections implements AutoCloseable {
     private long serversReadNanos;
 
     public HalfOpenConnections(
-            Cluster cluster, ServerSockets sockets, HostNetworkMonitor network, MeterRegistry metrics) {
+            Cluster cluster,
+            ServerSockets sockets,
+            HostNetworkMonitor network,
+            FloatingAddressQuery holders,
+            MeterRegistry metrics) {
         this.cluster = cluster;
         this.network = network;
         this.metrics = metrics;
@@ -66,6 +72,15 @@ public final class HalfOpenConnections implements AutoCloseable {
         replicas = new EndpointReplicaStore(node -> cluster.standbys().epochOf(node));
         prober = new SocketProber(sockets, address -> network.refresh().isReachableAt(address), metrics);
         scheduler = new ProbeScheduler(prober);
+        moves = new AddressMoveHandler(new AddressMoveHandler.Dependencies(
+                cluster::self,
+                replicator,
+                replicas,
+                network::current,
+                network::refresh,
+                holders::query,
+                this::schedule,
+                System::nanoTime));
         Gauge.builder("floating.connections", replicas, EndpointReplicaStore::size)
                 .register(metrics);
         cluster.rpc().register(EndpointUpdate.SUBJECT, this::receive);
@@ -78,7 +93,7 @@ public final class HalfOpenConnections implements AutoCloseable {
                 && canOutliveHost(server.getAddress(), peer.getAddress(), network.current())) {
             TcpEndpoints connection = new TcpEndpoints(server, peer);
             if (replicator.opened(connection, socket)) {
-                socket.closeFuture().addListener(closed -> replicator.closed(connection, socket));
+                moves.track(connection, socket);
                 start();
             } else {
                 metrics.counter("floating.unrecorded").increment();
@@ -118,6 +133,7 @@ public final class HalfOpenConnections implements AutoCloseable {
         try {
             replicate(System.nanoTime());
             replicas.removeEnded().forEach(this::schedule);
+            moves.step();
             scheduler.step(System.nanoTime());
             if (scheduler.size() == 0) {
                 prober.release();
@@ -129,9 +145,9 @@ public final class HalfOpenConnections implements AutoCloseable {
     }
 
     /** Ignores a node that is not a member, because its epoch also seems to end when this node leaves the cluster. */
-    private void schedule(NodeId lost, Set<TcpEndpoints> connections) {
+    private void schedule(NodeId former, Set<TcpEndpoints> connections) {
         cluster.status().servers().stream()
-                .filter(peer -> peer.id().equals(lost))
+                .filter(peer -> peer.id().equals(former))
                 .forEach(peer -> scheduler.add(peer.name(), connections, System.nanoTime()));
     }
 

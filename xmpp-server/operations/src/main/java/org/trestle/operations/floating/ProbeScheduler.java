@@ -1,5 +1,6 @@
 package org.trestle.operations.floating;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 
 /**
- * Decides when the connections of lost nodes are probed, and limits the number, the rate and the time of the probes. A connection
+ * Decides when the connections of an address's former holder are probed, and limits the number, the rate and the time of the probes. A connection
  * waits until this node has its server endpoint, so the loss and the address can come in either order. Confined to one thread.
  */
 final class ProbeScheduler {
@@ -23,6 +25,13 @@ final class ProbeScheduler {
     static final Duration STEP = Duration.ofMillis(100);
 
     static final int MAX_PROBES_PER_STEP = 1_000;
+
+    /**
+     * Linux before 2022 answers only 500 to 1,500 probes per second, which matters for a proxy or another host with many connections. The
+     * last round therefore sends a host no more than this in each step.
+     */
+    static final int MAX_LAST_PROBES_PER_HOST = 40;
+
     static final int MAX_CONNECTIONS = 2 * EndpointReplicator.MAX_CONNECTIONS;
     static final Duration RETENTION = Duration.ofMinutes(2);
 
@@ -43,7 +52,7 @@ final class ProbeScheduler {
         boolean probe(TcpEndpoints connection);
     }
 
-    /** The connections of one lost node at one server endpoint. */
+    /** The connections of one node at one server endpoint. */
     private static final class Group {
         final String node;
         final InetSocketAddress server;
@@ -65,7 +74,7 @@ final class ProbeScheduler {
         this.prober = prober;
     }
 
-    /** Adds the connections of a node that has been declared lost. At the limit, they displace those of earlier losses. */
+    /** Adds the connections of a node that is lost, or no longer has their address. At the limit, they displace those of earlier losses. */
     void add(String node, Collection<TcpEndpoints> connections, long nowNanos) {
         Map<InetSocketAddress, Group> added = new LinkedHashMap<>();
         for (TcpEndpoints connection : connections) {
@@ -92,26 +101,32 @@ final class ProbeScheduler {
                         .thenComparingInt(group -> group.connections.size()))
                 .toList();
         int quota = MAX_PROBES_PER_STEP;
+        Map<InetAddress, Integer> lastProbes = new HashMap<>();
         for (Group group : due) {
             if (quota > 0 && prober.acquire(group.server)) {
-                quota -= probe(group, quota, nowNanos);
+                quota -= probe(group, quota, lastProbes, nowNanos);
             }
         }
     }
 
-    private int probe(Group group, int quota, long nowNanos) {
+    private int probe(Group group, int quota, Map<InetAddress, Integer> lastProbes, long nowNanos) {
         if (group.leftInRound == 0) {
             group.leftInRound = group.connections.size();
             if (group.round == 0) {
                 log.info(
-                        "this host has taken over {} from {}, which is lost; probing its half-open connections: {}",
+                        "this host has taken over {} from {}; probing its half-open connections: {}",
                         new NodeAddress(group.server.getAddress().getHostAddress(), group.server.getPort()),
                         group.node,
                         group.leftInRound);
             }
         }
-        int count = Math.min(quota, group.leftInRound);
-        for (int i = 0; i < count; i++) {
+        int count = 0;
+        for (; count < quota && group.leftInRound > 0; count++) {
+            InetAddress peer = group.connections.element().peer().getAddress();
+            if (group.round == REPEAT_AFTER.size()
+                    && lastProbes.merge(peer, 1, Integer::sum) > MAX_LAST_PROBES_PER_HOST) {
+                break;
+            }
             TcpEndpoints connection = group.connections.remove();
             group.leftInRound--;
             if (prober.probe(connection)) {

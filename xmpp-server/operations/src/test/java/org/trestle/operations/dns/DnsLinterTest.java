@@ -1,6 +1,7 @@
 package org.trestle.operations.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
@@ -10,6 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.operations.dns.ExpectedRecords.Floating;
 import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -54,15 +56,16 @@ final class DnsLinterTest {
     void aFloatingAddressReplacesOnlyTheAddressForClients() {
         List<Node> nodes = List.of(
                 new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0))
-                        .withFloating("10.61.7.11", List.of()),
-                new Node("b", "b.example.com", 5222, null).withFloating("10.61.7.12", List.of()));
+                        .withAddresses(List.of(), new Floating(List.of("10.61.7.11"), List.of())),
+                new Node("b", "b.example.com", 5222, null)
+                        .withAddresses(List.of(), new Floating(List.of("10.61.7.12"), List.of())));
         assertEquals(
                 List.of("a.example.com. 10.61.7.11", "turn-a.example.com. 10.61.7.1"),
                 ExpectedRecords.lines(new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443)).stream()
                         .filter(line -> line.type().equals("A"))
                         .map(line -> line.owner() + " " + line.data())
                         .toList());
-        assertEquals("b.example.com", nodes.get(1).host(), "the name of a cluster address does not move");
+        assertFalse(nodes.get(1).isPublishedAsFloating(), "the name of a cluster address does not move");
     }
 
     @Test

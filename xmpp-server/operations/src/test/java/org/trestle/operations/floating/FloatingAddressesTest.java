@@ -16,15 +16,27 @@ final class FloatingAddressesTest {
     @Test
     void eachNodeGetsAnAddressAlsoWhileOneHostHasTwo() {
         FloatingAddresses addresses = new FloatingAddresses(
-                Map.of(B, List.of("192.0.2.10", "192.0.2.9"), C, List.of("192.0.2.3", "2001:db8::3")));
-        Map<NodeId, String> assigned = addresses.oneForEach(NODES);
-        assertEquals(Map.of(A, "192.0.2.9", B, "192.0.2.10", C, "192.0.2.3"), assigned);
-        assertEquals(List.of("2001:db8::3"), addresses.except(assigned.values()));
+                Map.of(
+                        B, HostReport.of(List.of("192.0.2.10", "192.0.2.9")),
+                        C, HostReport.of(List.of("192.0.2.3", "2001:db8::3"))),
+                List.of());
+        assertEquals(
+                Map.of(A, List.of("192.0.2.9"), B, List.of("192.0.2.10"), C, List.of("192.0.2.3")),
+                addresses.oneForEach(NODES));
+    }
+
+    @Test
+    void addressesOfBothVersionsAreAssignedEvenWhileNoHostHasThem() {
+        FloatingAddresses addresses =
+                new FloatingAddresses(Map.of(), List.of("2001:db8::2", "192.0.2.2", "192.0.2.1", "2001:db8::1"));
+        assertEquals(
+                Map.of(A, List.of("192.0.2.1", "2001:db8::1"), B, List.of("192.0.2.2", "2001:db8::2")),
+                addresses.oneForEach(List.of(A, B)));
     }
 
     @Test
     void aSingleAddressIsAssignedToNoNode() {
-        assertEquals(Map.of(), new FloatingAddresses(Map.of(B, List.of("192.0.2.10"))).oneForEach(NODES));
+        assertEquals(Map.of(), new FloatingAddresses(Map.of(), List.of("192.0.2.10")).oneForEach(NODES));
         assertEquals(Map.of(), FloatingAddresses.NONE.oneForEach(NODES));
     }
 }

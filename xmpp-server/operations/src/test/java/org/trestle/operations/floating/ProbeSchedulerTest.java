@@ -1,6 +1,7 @@
 package org.trestle.operations.floating;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.runtime.network.TestHosts.ip;
 
 import java.net.InetSocketAddress;
@@ -88,6 +89,20 @@ final class ProbeSchedulerTest {
         assertEquals(components, probed.subList(0, 2));
         run(ProbeScheduler.STEP.multipliedBy(5));
         assertEquals(5_002, Set.copyOf(probed).size());
+    }
+
+    @Test
+    void theLastRoundIsSlowEnoughForAHostThatLimitsItsAnswers() {
+        lose(CLIENTS, 2_000);
+        held.add(CLIENTS);
+        run(Duration.ofSeconds(3));
+        probed.clear();
+        for (int second = 0; second < 10; second++) {
+            int before = probed.size();
+            run(Duration.ofSeconds(1));
+            assertTrue(probed.size() - before < 500, "Linux before 2022 answers at least 500 per second");
+        }
+        assertEquals(2_000, Set.copyOf(probed).size());
     }
 
     @Test

@@ -26,6 +26,15 @@ public final class HostName {
         if (!isAddress(address)) {
             return address;
         }
+        return inDomain(node, domain);
+    }
+
+    /** Returns the name of a node's relay, for the case that the node's own name leads to another address. */
+    public static String ofRelay(String node, String domain) {
+        return "turn-" + inDomain(node, domain);
+    }
+
+    private static String inDomain(String node, String domain) {
         String first = node.toLowerCase(Locale.ROOT).split("\\.", 2)[0];
         return (problem(first) == null ? first : "xmpp" + Integer.toHexString(node.hashCode())) + "."
                 + IdnConverter.host(domain);

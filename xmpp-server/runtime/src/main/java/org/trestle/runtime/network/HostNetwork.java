@@ -77,6 +77,14 @@ public record HostNetwork(List<HostAddress> addresses, List<DefaultRoute> routes
         return ranked().filter(HostAddress::isBindable).toList();
     }
 
+    /** Returns the {@linkplain HostAddress#isFloating floating} addresses, as text. */
+    public List<String> floating() {
+        return addresses.stream()
+                .filter(HostAddress::isFloating)
+                .map(HostAddress::text)
+                .toList();
+    }
+
     /** Returns the entry of an address if a socket can be bound to it. */
     public Optional<HostAddress> find(InetAddress address) {
         return addresses.stream()

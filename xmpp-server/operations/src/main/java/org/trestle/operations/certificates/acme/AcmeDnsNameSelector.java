@@ -12,9 +12,11 @@ import java.util.function.Supplier;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.feature.domains.FederatedDomains;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.HostName;
+import org.trestle.runtime.ports.FloatingAddressStore;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 
 /** Selects the DNS names of the cluster's ACME certificate. All names are in lower-case ASCII. Thread-safe. */
@@ -44,7 +46,7 @@ public final class AcmeDnsNameSelector {
     /**
      * Returns the DNS names that the certificate should cover. These are the names in {@code trestle.acme.names}. If
      * that option is empty, they are the XMPP domains that have no certificate of their own, and each node's public
-     * name or host name. Names that other subsystems have registered are appended in both cases.
+     * name or host name, and its relay's name if the nodes have floating addresses. Names that other subsystems have registered are appended in both cases.
      */
     List<String> wanted() {
         Set<String> names = new LinkedHashSet<>(configured());
@@ -67,6 +69,10 @@ public final class AcmeDnsNameSelector {
                             publicNames.of(peer.id()), peer.client().host()))
                     .filter(Objects::nonNull)
                     .forEach(found::add);
+            List<Peer> servers = cluster.status().servers();
+            if (new FloatingAddressStore(cluster.tables()).all().size() >= Math.max(2, servers.size())) {
+                servers.forEach(peer -> found.add(HostName.ofRelay(peer.name(), primary)));
+            }
             found.stream()
                     .filter(name -> !isAddress(name) && !isInternal(name))
                     .forEach(name -> names.add(SubjectAltNames.ascii(name)));
