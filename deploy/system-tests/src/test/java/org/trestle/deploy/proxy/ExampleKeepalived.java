@@ -26,6 +26,10 @@ public final class ExampleKeepalived implements AutoCloseable {
         String example = Files.readString(EXAMPLE);
         for (int each = 1; each <= 3; each++) {
             example = example.replace("10.0.0.3" + each, address(network, each));
+            if (network.hasIpv6()) {
+                example = example.replace(
+                        "$IPV6_" + each + "=", "$IPV6_" + each + "=" + network.ipv6(10 + each) + "/128");
+            }
         }
         Path config = Files.writeString(directory.resolve(name + "-keepalived.conf"), example);
         log = directory.resolve(name + "-keepalived.log");
@@ -51,6 +55,24 @@ public final class ExampleKeepalived implements AutoCloseable {
                 Await.TIMEOUT,
                 () -> "the node is found to accept clients: " + log(),
                 () -> lastLine("VRRP_Script(accepts_clients)").contains("succeeded"));
+    }
+
+    /** Waits until the machine has the lowest priority, because its node accepts no clients. */
+    void awaitIneligible() {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "the node is found to refuse clients: " + log(),
+                () -> lastLine("VRRP_Script(accepts_clients)").contains("failed"));
+    }
+
+    /** Stops keepalived as its service does, so that it hands its addresses over. */
+    void stop() throws InterruptedException {
+        process.descendants()
+                .filter(each -> each.info().command().orElse("").endsWith("/keepalived"))
+                .findFirst()
+                .orElseThrow()
+                .destroy();
+        process.waitFor();
     }
 
     public void awaitOwnAddress() {
@@ -82,7 +104,7 @@ public final class ExampleKeepalived implements AutoCloseable {
             // The only child is the first process of the namespace, and unshare exits when that is empty.
             process.children().findFirst().orElse(process.toHandle()).destroyForcibly();
             process.onExit().join();
-            network.run(machine, "ip address flush dev eth0 label eth0:vip");
+            network.run(machine, "ip address flush dev eth0 label eth0:vip; ip -6 address flush dev eth0 deprecated");
         }
     }
 }

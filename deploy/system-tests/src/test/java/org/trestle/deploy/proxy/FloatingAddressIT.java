@@ -80,6 +80,7 @@ final class FloatingAddressIT {
         } catch (IOException notPermitted) {
             abort("SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
         }
+        network.addIpv6();
         cluster = closing.add(ProcessCluster.of(5222, network::address, this::unprivileged)
                 .withDefaultTimeouts()
                 .withCheapJavaUnlessShipped());
@@ -89,9 +90,11 @@ final class FloatingAddressIT {
             node.java("-Xmx1200m");
             node.configure(
                     "trestle.limits { anonymous-sessions-per-address = 6000, anonymous-logins.per-address = 6000 }\n");
-            startKeepalived(machine);
         }
         cluster.form();
+        for (int machine = 1; machine <= 3; machine++) {
+            startKeepalived(machine);
+        }
         cluster.node(1).command("xmpp", "multi_domain", "add", ANONYMOUS_DOMAIN);
         cluster.node(1).command("xmpp", "anonymous", "enable", ANONYMOUS_DOMAIN);
         for (int machine = 1; machine <= 3; machine++) {
@@ -114,9 +117,12 @@ final class FloatingAddressIT {
             assertTrue(cluster.status(node).contains(network.address(machine) + ":"), cluster.status(node));
             String client = "node" + machine + "." + DOMAIN + ". 300 IN A " + floating(machine);
             String relay = "turn-node" + machine + "." + DOMAIN + ". 300 IN A " + network.address(machine);
+            String ipv6 = "node" + machine + "." + DOMAIN + ". 300 IN AAAA " + network.ipv6(10 + machine);
             Supplier<String> records = () -> node.command("dns", "expected").replaceAll(" +", " ");
             Await.untilTrue(
-                    Await.TIMEOUT, records, () -> records.get().lines().toList().containsAll(List.of(client, relay)));
+                    Await.TIMEOUT,
+                    records,
+                    () -> records.get().lines().toList().containsAll(List.of(client, ipv6, relay)));
         }
     }
 
@@ -148,7 +154,10 @@ final class FloatingAddressIT {
                 + ", and other users waited at most " + longest);
         assertTrue(longest.compareTo(MAX_DELAY_OF_OTHERS) <= 0, "another user waited " + longest);
         assertShort(pause.get());
-        assertEquals(3 * IDLE_CONNECTIONS, metric(2, "floating_probes_total{result=\"sent\""));
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "each connection has had three probes",
+                () -> metric(2, "floating_probes_total{result=\"sent\"") == 3 * IDLE_CONNECTIONS);
         assertEquals(0, metric(3, "floating_probes_total"), "only the node with the address probes");
     }
 
@@ -164,7 +173,7 @@ final class FloatingAddressIT {
     @Test
     @Order(4)
     void powerLossOfTheNewHolderResetsTheConnectionsAtBothItsAddresses() throws Exception {
-        List<RawClient> idle = List.of(login(1), login(2));
+        List<RawClient> idle = List.of(login(1), login(2), loginWithIpv6(2));
         awaitRecordsCurrent();
         assertShort(awaitResets(idle, powerOff(2)));
         powerOn(2);
@@ -204,6 +213,7 @@ final class FloatingAddressIT {
         assertShort(awaitResets(List.of(idle), begun));
         RawClient moved = login(1);
         assertTrue(has(1, 1) && has(2, 1), "both machines have the address");
+        keepalived.get(1).awaitIneligible();
 
         network.setForwarding(1, true);
         awaitHolders(2, 2, 3);
@@ -230,6 +240,22 @@ final class FloatingAddressIT {
         }
     }
 
+    @Test
+    @Order(8)
+    void restartOfKeepalivedResetsIdleConnectionsAndEndsTheirSessions() throws Exception {
+        int holder = holders().get(1).get(0);
+        List<RawClient> idle = List.of(login(2), loginWithIpv6(2));
+        long begun = System.nanoTime();
+        keepalived.get(holder).stop();
+        startKeepalived(holder);
+        assertShort(awaitResets(idle, begun));
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "the former holder has closed its side",
+                () -> output(holder, "ss", "-Htn", "sport = :5222").isBlank());
+        roundTrip(login(2));
+    }
+
     private List<String> unprivileged(int machine) {
         return Stream.concat(network.wrapper(machine).stream(), WITHOUT_CAPABILITIES.stream())
                 .toList();
@@ -239,9 +265,16 @@ final class FloatingAddressIT {
         return ExampleKeepalived.address(network, number);
     }
 
+    private RawClient loginWithIpv6(int address) throws IOException {
+        return closing.add(open(network.ipv6(254), network.ipv6(10 + address)));
+    }
+
     private RawClient open(int address) throws IOException {
-        RawClient client =
-                new RawClient(tls.createSocket(), network.address(254), new InetSocketAddress(floating(address), 5222));
+        return open(network.address(254), floating(address));
+    }
+
+    private RawClient open(String from, String to) throws IOException {
+        RawClient client = new RawClient(tls.createSocket(), from, new InetSocketAddress(to, 5222));
         client.login(ANONYMOUS_DOMAIN, null, "");
         return client;
     }

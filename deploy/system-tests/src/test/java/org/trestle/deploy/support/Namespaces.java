@@ -20,6 +20,8 @@ public final class Namespaces implements AutoCloseable {
     private final int net;
     private final Set<Integer> nodes = new TreeSet<>();
 
+    private boolean hasIpv6;
+
     private Namespaces(String tag, int net) {
         this.tag = tag;
         this.net = net;
@@ -40,6 +42,24 @@ public final class Namespaces implements AutoCloseable {
 
     public String address(int node) {
         return "10.219." + net + "." + node;
+    }
+
+    /** Returns a node's IPv6 address in its canonical form. */
+    public String ipv6(int node) {
+        return "fd00:219:" + net + "::" + node;
+    }
+
+    /** Gives the existing hosts, and this one as number 254, an IPv6 address too. */
+    public void addIpv6() throws IOException, InterruptedException {
+        Shell.run("ip", "address", "add", ipv6(254) + "/64", "dev", tag + "br", "nodad");
+        for (int node : nodes) {
+            run(node, "ip address add " + ipv6(node) + "/64 dev eth0 nodad");
+        }
+        hasIpv6 = true;
+    }
+
+    public boolean hasIpv6() {
+        return hasIpv6;
     }
 
     /** Returns the command prefix that runs a command in the node's namespace. */
