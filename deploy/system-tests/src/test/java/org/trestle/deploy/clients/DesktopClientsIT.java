@@ -2,13 +2,9 @@ package org.trestle.deploy.clients;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
+import java.util.Collections;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -27,14 +23,8 @@ import org.trestle.deploy.clients.FailoverSite.Fault;
 final class DesktopClientsIT {
     private static final int POWER_LOSSES = 3;
 
-    /** How much longer than a crash a power loss may interrupt a peer, in a setup that closes a dead node's connections. */
-    private static final Duration MAX_EXTRA_PAUSE = Duration.ofSeconds(6);
-
-    /** How much later HAProxy notices a power loss if a health check is awaiting its answer at that moment. */
-    private static final Duration PENDING_CHECK_DELAY = Duration.ofSeconds(3);
-
-    /** Dino waits this long after it has lost its connection, unless a timer from an earlier pause expires first. */
-    private static final Duration DINO_RECONNECT_DELAY = Duration.ofSeconds(10);
+    /** This only tells a closed connection from a client's own timeout of minutes. The tests of each setup check the server's part. */
+    private static final Duration SHORTER_THAN_ANY_TIMEOUT = Duration.ofMinutes(1);
 
     private final FailoverSite site = new FailoverSite();
 
@@ -55,46 +45,30 @@ final class DesktopClientsIT {
     }
 
     @Test
-    void behindHaproxyAPowerLossCostsLittleMoreThanACrash() throws Exception {
+    void behindHaproxyNoPeerWaitsForItsTimeoutAfterAPowerLoss() throws Exception {
         site.start(FailoverSetup.Haproxy::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE.plus(PENDING_CHECK_DELAY));
+        assertNoPeerWaitsForItsTimeout();
     }
 
     @Test
-    void behindAnEdgeAPowerLossCostsLittleMoreThanACrash() throws Exception {
+    void behindAnEdgeNoPeerWaitsForItsTimeoutAfterAPowerLoss() throws Exception {
         site.start(FailoverSetup.Edge::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE);
+        assertNoPeerWaitsForItsTimeout();
     }
 
     @Test
-    void withFloatingAddressesAPowerLossCostsLittleMoreThanACrash() throws Exception {
+    void withFloatingAddressesNoPeerWaitsForItsTimeoutAfterAPowerLoss() throws Exception {
         site.start(FailoverSetup.FloatingAddresses::new, directory);
-        assertPowerLossesCostLittleMoreThanACrash(MAX_EXTRA_PAUSE);
+        assertNoPeerWaitsForItsTimeout();
     }
 
-    /**
-     * The first power loss hits the leader.
-     *
-     * @param worstExtraPause replaces {@link #MAX_EXTRA_PAUSE} for a peer's longest pause
-     */
-    private void assertPowerLossesCostLittleMoreThanACrash(Duration worstExtraPause) throws Exception {
-        List<Map<String, Duration>> losses = new ArrayList<>();
+    /** The first power loss hits the leader. */
+    private void assertNoPeerWaitsForItsTimeout() throws Exception {
         for (int i = 0; i < POWER_LOSSES; i++) {
-            losses.add(survive(Fault.POWER_LOSS));
+            Map<String, Duration> pauses = survive(Fault.POWER_LOSS);
+            assertTrue(Collections.max(pauses.values()).compareTo(SHORTER_THAN_ANY_TIMEOUT) < 0, pauses::toString);
         }
-        Map<String, Duration> crash = new HashMap<>(survive(Fault.CRASH));
-        crash.merge("Dino", DINO_RECONNECT_DELAY, Comparators::max);
-
-        crash.forEach((peer, crashPause) -> {
-            List<Duration> longestFirst = losses.stream()
-                    .map(loss -> loss.get(peer).minus(crashPause))
-                    .sorted(Comparator.reverseOrder())
-                    .toList();
-            assertTrue(
-                    longestFirst.get(0).compareTo(worstExtraPause) <= 0
-                            && longestFirst.get(1).compareTo(MAX_EXTRA_PAUSE) <= 0,
-                    () -> peer + " paused too long; after the power losses: " + losses + "; after the crash: " + crash);
-        });
+        survive(Fault.CRASH);
     }
 
     private Map<String, Duration> survive(Fault fault) throws Exception {

@@ -16,11 +16,13 @@ import org.trestle.testing.Repository;
  * @param source the page and the line
  */
 record GuideBlock(String source, Place place, String commands) {
+    private static final String FLOATING = "# With floating addresses, on ";
+    private static final String INSTEAD = " instead:\n";
     private static final int FIRST_CHAPTER = 4;
     private static final int LAST_CHAPTER = 14;
     private static final Pattern CHAPTER = Pattern.compile("(?m)^(\\d+)\\. \\[.*]\\(how-to/(.*)\\)$");
     private static final Pattern FENCE = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^\\1```$");
-    private static final Pattern LABEL = Pattern.compile("(?m)^\\s*# On .*");
+    private static final Pattern LABEL = Pattern.compile("(?m)^\\s*# (On|With floating addresses, on) .*");
 
     /** The machines that a block's first line can name. */
     enum Place {
@@ -46,6 +48,26 @@ record GuideBlock(String source, Place place, String commands) {
         List<String> hosts() {
             return hosts;
         }
+    }
+
+    /** Returns whether only a cluster with floating addresses needs this block. */
+    boolean isForFloatingAddresses() {
+        return commands.startsWith(FLOATING);
+    }
+
+    /** Returns the blocks for a cluster with or without floating addresses. One whose label ends in "instead" replaces the previous one. */
+    static List<GuideBlock> path(List<GuideBlock> all, boolean withFloatingAddresses) {
+        List<GuideBlock> path = new ArrayList<>();
+        for (GuideBlock block : all) {
+            if (!block.isForFloatingAddresses()) {
+                path.add(block);
+            } else if (withFloatingAddresses && block.commands.contains(INSTEAD)) {
+                path.set(path.size() - 1, block);
+            } else if (withFloatingAddresses) {
+                path.add(block);
+            }
+        }
+        return path;
     }
 
     /** Returns the pages of the chapters that lead from new machines to a cluster in production, in the order of the index. */
@@ -78,8 +100,11 @@ record GuideBlock(String source, Place place, String commands) {
             }
             String before = markdown.substring(0, fence.start());
             String source = page + ":" + (before.lines().count() + 1);
+            String plain = content.startsWith(FLOATING)
+                    ? content.replace(FLOATING, "# On ").replace(INSTEAD, ":\n")
+                    : content;
             Place place = Arrays.stream(Place.values())
-                    .filter(each -> content.startsWith(each.label + "\n"))
+                    .filter(each -> plain.startsWith(each.label + "\n"))
                     .findFirst()
                     .orElse(null);
             if (place == null || labels > 1 || !fence.group(2).equals("sh")) {

@@ -60,6 +60,23 @@ final class GuideBlocksTest {
                 GuideBlock.parse("page", markdown));
     }
 
+    @Test
+    void theBlocksForFloatingAddressesAreAddedOrReplaceThePreviousOne() {
+        List<GuideBlock> all = GuideBlock.parse("page", """
+                ```sh
+                # On xmpp1:
+                ```
+                ```sh
+                # With floating addresses, on xmpp1 instead:
+                ```
+                ```sh
+                # With floating addresses, on each node:
+                ```
+                """);
+        assertEquals(all.subList(0, 1), GuideBlock.path(all, false));
+        assertEquals(all.subList(1, 3), GuideBlock.path(all, true));
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -58,7 +58,7 @@ final class GuideIT {
         company = closing.add(new CompanyServices(network, scratch.resolve("company")));
         machines = new GuideMachines(network, company, debian, scratch, closing);
         machines.boot(List.copyOf(GuideMachines.HOSTS.keySet()));
-        guide = new GuideReader(machines, scratch);
+        guide = new GuideReader(machines, scratch, false);
         alice = new GuideUser(machines, company);
     }
 

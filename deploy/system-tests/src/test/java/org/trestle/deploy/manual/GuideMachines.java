@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.trestle.deploy.install.SystemdMachines;
+import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.Namespaces;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.Shell;
@@ -100,6 +102,43 @@ final class GuideMachines {
     /** Cuts the power of machines, and discards their disks. */
     void lose(List<String> hosts) throws InterruptedException {
         machines.discard(hosts.stream().mapToInt(GuideMachines::number).toArray());
+    }
+
+    /** Cuts the power of a machine. Its network goes first, because the kernel outlives it and would close its connections. */
+    void powerOff(String host) throws IOException, InterruptedException {
+        network.run(number(host), "echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries");
+        network.setLinkUp(number(host), false);
+        machines.powerOff(number(host));
+        network.run(number(host), "ip address flush dev eth0 label eth0:vip");
+    }
+
+    /** Connects a machine that is off to the network again, once the kernel has forgotten its connections. */
+    void reconnect(String host) throws IOException, InterruptedException {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> host + " has forgotten its connections",
+                () -> inNetworkOf(host, "ss", "-Htn", "sport = :5223").isBlank());
+        network.setLinkUp(number(host), true);
+    }
+
+    /** Boots a machine again from its disk. */
+    void powerOn(String host, String services) throws IOException, InterruptedException {
+        reconnect(host);
+        machines.powerOn(number(host));
+        run(host, "systemctl start systemd-user-sessions ssh " + services);
+    }
+
+    /** Runs a program of the test's host in a machine's network, also while that machine is off. */
+    String inNetworkOf(String host, String... command) {
+        try {
+            return Shell.run(Stream.concat(network.wrapper(number(host)).stream(), Stream.of(command))
+                    .toArray(String[]::new));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(interrupted);
+        }
     }
 
     /** Gives these hosts a newer package. Machines that boot from now on have only that one. */

@@ -34,10 +34,11 @@ final class GuideReader {
 
     private final GuideMachines machines;
     private final Path scratch;
-    private final Deque<GuideBlock> remaining = new ArrayDeque<>(GuideBlock.all());
+    private final Deque<GuideBlock> remaining;
     private final Map<String, String> values = new HashMap<>();
 
-    GuideReader(GuideMachines machines, Path scratch) throws IOException {
+    GuideReader(GuideMachines machines, Path scratch, boolean withFloatingAddresses) throws IOException {
+        this.remaining = new ArrayDeque<>(GuideBlock.path(GuideBlock.all(), withFloatingAddresses));
         this.machines = machines;
         this.scratch = scratch;
     }
@@ -83,6 +84,13 @@ final class GuideReader {
                 () -> "no further block of the guide contains " + text);
         while (!remaining.element().commands().contains(text)) {
             run(remaining.remove());
+        }
+    }
+
+    /** Omits the blocks before the next one that contains this text. */
+    void skipTo(String text) {
+        while (!remaining.element().commands().contains(text)) {
+            remaining.remove();
         }
     }
 
