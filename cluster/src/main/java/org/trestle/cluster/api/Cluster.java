@@ -74,6 +74,9 @@ public interface Cluster {
     /** Every member reports whether its host could take over a floating address, and the cluster records those addresses. */
     int LEVEL_HOST_REPORTS = LEVEL_DIRECT_BRIDGES;
 
+    /** Every member's relay knows the quotas of the credentials that a call bridge has requested. */
+    int LEVEL_BRIDGE_RELAY_SHARES = LEVEL_DIRECT_BRIDGES;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
 

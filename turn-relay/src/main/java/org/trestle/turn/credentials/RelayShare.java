@@ -15,28 +15,29 @@ final class RelayShare {
     private static final String ACCOUNT = "u";
     private static final String ANONYMOUS = "a";
     private static final String GUEST = "g";
-    private static final int SPACE_BYTES = 9;
+    private static final String BRIDGE = "b";
+    private static final int PSEUDONYM_BYTES = 9;
 
     private RelayShare() {}
 
     /**
-     * Returns the text for the username, which is empty for a principal that may use the whole relay.
+     * Returns the text for the username, which is empty for the server's own credentials.
      *
-     * @param key hides the name of a guest's space from the guest and from an edge
+     * @param key hides the name of a space or a call bridge from the client and from an edge
      */
     static String of(Principal user, TurnRestSharedSecret key) {
         return switch (user.type()) {
-            case COMPONENT -> "";
+            case COMPONENT -> user.equals(Principal.SERVER) ? "" : BRIDGE + pseudonym(user.name(), key);
             case ACCOUNT, GATEWAY -> ACCOUNT;
             case UNAUTHENTICATED, ANONYMOUS, REMOTE -> ANONYMOUS;
-            case GUEST -> {
-                byte[] space = Hmac.of(
-                        "HmacSHA256",
-                        key.secret().getBytes(StandardCharsets.UTF_8),
-                        user.groups().get(0).getBytes(StandardCharsets.UTF_8));
-                yield GUEST + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(space, SPACE_BYTES));
-            }
+            case GUEST -> GUEST + pseudonym(user.groups().get(0), key);
         };
+    }
+
+    private static String pseudonym(String name, TurnRestSharedSecret key) {
+        byte[] digest = Hmac.of(
+                "HmacSHA256", key.secret().getBytes(StandardCharsets.UTF_8), name.getBytes(StandardCharsets.UTF_8));
+        return Base64.getUrlEncoder().encodeToString(Arrays.copyOf(digest, PSEUDONYM_BYTES));
     }
 
     /** Returns the principal to which the allocations of a username are charged. */
@@ -45,6 +46,9 @@ final class RelayShare {
         String share = username.share();
         if (share.isEmpty()) {
             return Principal.component(name);
+        }
+        if (share.startsWith(BRIDGE)) {
+            return Principal.clientsOfBridge(name, share);
         }
         if (share.equals(ACCOUNT)) {
             return Principal.account(name);

@@ -15,8 +15,17 @@ import org.trestle.turn.relay.RelayRefusal;
 /**
  * Enforces the allocation and bandwidth quotas of accounts and client addresses. The total is divided like
  * any other budget. An entry exists only while its account or address has an allocation. Thread-safe.
+ *
+ * <p>A call bridge requests credentials on behalf of its participants, whom the relay can tell apart only by their
+ * addresses. Such credentials have the quotas of several accounts at each address, because an office shares one.
  */
 public final class AccountQuotas implements RelayQuotas {
+    /** The number of accounts whose quotas a call bridge's credentials have at one client address. */
+    private static final int ACCOUNTS_PER_BRIDGE_ADDRESS = 10;
+
+    /** The participants of one call bridge leave 1/N of the allocations to others. */
+    private static final int BRIDGE_RESERVE_DIVISOR = 10;
+
     private final Limits limits;
     private final BudgetShares total;
     private final Map<String, Account> accounts = new ConcurrentHashMap<>();
@@ -61,17 +70,19 @@ public final class AccountQuotas implements RelayQuotas {
 
     @Override
     public @Nullable RelayRefusal acquire(Principal account, TransportAddress client) {
-        if (!total.tryAcquire(account, 1)) {
+        if (isBridgeAtLimit(account) || !total.tryAcquire(account, 1)) {
             return RelayRefusal.TOTAL_QUOTA;
         }
         if (!perAddress.tryAcquire(client)) {
             total.release(account, 1);
             return RelayRefusal.ADDRESS_QUOTA;
         }
+        long quotas = account.isClientsOfBridge() ? ACCOUNTS_PER_BRIDGE_ADDRESS : 1;
         boolean[] acquired = new boolean[1];
         accounts.compute(account.name(), (name, before) -> {
-            Account now = before == null ? new Account(0, BandwidthLimiter.of(limits.bytesPerAccount())) : before;
-            acquired[0] = now.allocations() < limits.perAccount();
+            Account now =
+                    before == null ? new Account(0, BandwidthLimiter.of(quotas * limits.bytesPerAccount())) : before;
+            acquired[0] = now.allocations() < quotas * limits.perAccount();
             return acquired[0] ? now.with(now.allocations() + 1) : before;
         });
         if (!acquired[0]) {
@@ -80,6 +91,11 @@ public final class AccountQuotas implements RelayQuotas {
             return RelayRefusal.USER_QUOTA;
         }
         return null;
+    }
+
+    private boolean isBridgeAtLimit(Principal account) {
+        return account.isClientsOfBridge()
+                && total.heldByPayer(account) >= limits.allocations() - limits.allocations() / BRIDGE_RESERVE_DIVISOR;
     }
 
     @Override

@@ -73,9 +73,15 @@ public interface RelayCredentials {
 
         /**
          * Returns the principal that is charged for an allocation of this client. A username that is only an expiry identifies
-         * nobody, and all who log in within a second get the same one. It therefore has a quota in each network.
+         * nobody, and all who log in within a second get the same one. It therefore has a quota in each network. So
+         * has a call bridge's username, which any number of its participants may share.
          */
         public Principal payerAt(TransportAddress client) {
+            if (payer.isClientsOfBridge()) {
+                return Principal.clientsOfBridge(
+                        payer.name() + " at " + PerAddressLimiter.keyOf(client),
+                        payer.groups().get(0));
+            }
             return payer.name().isEmpty()
                     ? Principal.component(username + " at " + PerAddressLimiter.keyOf(client))
                     : payer;

@@ -38,6 +38,34 @@ final class RelayShareTest {
     }
 
     @Test
+    void theParticipantsOfABridgeShareItsCredentialsWithoutSharingAUsersQuota() {
+        Principal bridge = Principal.component("cb1.example.com");
+        assertEquals(900, allocate(1, 300, 3, i -> bridge), "an office");
+        for (int address = 2; address < 1002; address++) {
+            assertEquals(3, allocate(address, 1, 3, i -> bridge), "a participant at home");
+        }
+    }
+
+    @Test
+    void aBridgesCredentialsAreLimitedAtEachAddressAndForTheWholeBridge() {
+        Principal bridge = Principal.component("cb1.example.com");
+        assertEquals(1000, allocate(1, 1, 2000, i -> bridge));
+        for (int call = 0; call < 10; call++) {
+            String username = Objects.requireNonNull(KEYS.issue(
+                            call + "@cb1.example.com", "", KEYS.shareOf(bridge), Duration.ofHours(1), Instant.EPOCH))
+                    .username();
+            allocate(2 + call, username, 2000);
+        }
+        assertEquals(5400, quotas.total());
+        assertEquals(600, allocate(20, 1, 2000, i -> Principal.component("cb2.example.com")));
+    }
+
+    @Test
+    void theServersOwnCredentialsHaveTheQuotaOfOneUser() {
+        assertEquals("", KEYS.shareOf(Principal.SERVER));
+    }
+
+    @Test
     void anOfficeOfAnonymousParticipantsFits() {
         assertEquals(3000, allocate(1, 1000, 3, i -> Principal.anonymous("anonymous" + i, "office")));
     }

@@ -99,6 +99,11 @@ public final class BudgetShares {
         return held(principal.key());
     }
 
+    /** Returns what all principals hold together that have the same first payer as this one. */
+    public long heldByPayer(Principal principal) {
+        return held(principal.payers().get(0));
+    }
+
     public ResourceBudget budget() {
         return budget;
     }

@@ -48,6 +48,11 @@ public final class Principal {
         return new Principal(PrincipalClass.COMPONENT, name);
     }
 
+    /** Returns clients that a call bridge has passed its credentials on to. The bridge is their only group. */
+    public static Principal clientsOfBridge(String name, String bridge) {
+        return new Principal(PrincipalClass.COMPONENT, name, group("bridge", bridge));
+    }
+
     /** Returns a gateway. It relays what strangers on another network send, so it is limited like an account. */
     public static Principal gateway(String domain) {
         return new Principal(PrincipalClass.GATEWAY, domain);
@@ -109,6 +114,11 @@ public final class Principal {
                 : Hashing.sha256().hashString(key, StandardCharsets.UTF_8).toString();
     }
 
+    /** Returns whether this principal stands for {@linkplain #clientsOfBridge clients of a call bridge}. */
+    public boolean isClientsOfBridge() {
+        return type == PrincipalClass.COMPONENT && !groups.isEmpty();
+    }
+
     public PrincipalClass type() {
         return type;
     }
@@ -127,7 +137,7 @@ public final class Principal {
         return key;
     }
 
-    /** Returns the keys of the groups to which this principal belongs. Accounts and components have none. */
+    /** Returns the keys of the groups to which this principal belongs. Accounts and components themselves have none. */
     public List<String> groups() {
         return groups;
     }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.Principal;
+import org.trestle.base.budget.PrincipalClass;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.turn.credentials.CredentialSnapshot;
@@ -76,17 +77,24 @@ public final class AdvertisedTurnServers implements ExtDiscoServiceProvider {
         foreign.keySet().removeAll(oursToo);
         return service -> {
             ExternalTurnServer relay = foreign.get(service);
-            return relay == null ? ownLogins.of(service) : login(relay, name, clock.get());
+            return relay == null ? ownLogins.of(service) : login(relay, name, payer, clock.get());
         };
     }
 
     /** Returns credentials for this server, or null if its settings are insufficient to create them. */
     static @Nullable Login login(ExternalTurnServer relay, String name, Instant now) {
+        return login(relay, name, Principal.SERVER, now);
+    }
+
+    private static @Nullable Login login(ExternalTurnServer relay, String name, Principal payer, Instant now) {
         if (relay.isShortTerm()) {
             TurnRestSharedSecret key =
                     new TurnRestSharedSecret(1, relay.value(Field.SHARED_SECRET), Instant.EPOCH, null);
-            IssuedCredentials issued =
-                    new CredentialSnapshot(Map.of(), List.of(key), Map.of()).issue(name, LIFETIME, now);
+            CredentialSnapshot keys = new CredentialSnapshot(Map.of(), List.of(key), Map.of());
+            // A standalone relay needs the share to recognize a call bridge. Other servers take it for a part of the
+            // name.
+            String share = payer.type() == PrincipalClass.COMPONENT ? keys.shareOf(payer) : "";
+            IssuedCredentials issued = keys.issue(name, "", share, LIFETIME, now);
             return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
         }
         String username = relay.value(Field.USERNAME);
