@@ -167,6 +167,7 @@ final class FakeTurn implements TurnAdminOperations {
         views.forEach(journal::opened);
         journal.refused(client, "eve", RelayRefusal.UNKNOWN_USER, "");
         journal.refused(client, null, RelayRefusal.BAD_REQUEST, "an attribute is too long");
+        journal.dropped(client, "bench", DropReason.NO_PERMISSION, 7);
     }
 
     private static TransportAddress address(String ip) {

@@ -14,13 +14,15 @@ import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.turn.relay.AllocationView;
+import org.trestle.turn.relay.DropReason;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayEventListener;
 import org.trestle.turn.relay.RelayRefusal;
 
 /**
  * Logs refusals at the rate that {@link RejectedRequestTracker} allows. Refusals that are part of a normal exchange (the initial
- * 401, a stale nonce) are only counted. Thread-safe.
+ * 401, a stale nonce) are only counted. Dropped packets are listed but not logged, because most calls begin with a
+ * few. Thread-safe.
  */
 public final class RelayEventLogger implements RelayEventListener {
     private static final Logger log = LoggerFactory.getLogger("org.trestle.turn.refused");
@@ -29,6 +31,7 @@ public final class RelayEventLogger implements RelayEventListener {
     private final Object lock = new Object();
     private final Map<String, KeyUse> keys = new HashMap<>();
     private final RejectedRequestTracker<RelayRefusal> refusals;
+    private final RejectedRequestTracker<DropReason> drops;
     private volatile RelayEventListener observer = RelayEventListener.NONE;
 
     /**
@@ -44,6 +47,7 @@ public final class RelayEventLogger implements RelayEventListener {
         this.clock = clock;
         this.refusals = new RejectedRequestTracker<>(
                 clock, refusal -> label(refusal) + " code=" + refusal.code().number(), "turn refusals");
+        this.drops = new RejectedRequestTracker<>(clock, DropReason::label, "turn refusals");
     }
 
     /**
@@ -93,6 +97,20 @@ public final class RelayEventLogger implements RelayEventListener {
         if (line != null) {
             log.warn("{}", line);
         }
+    }
+
+    @Override
+    public void dropped(FiveTuple client, String username, DropReason reason, long total) {
+        drops.add(
+                reason,
+                client.client().ip().getHostAddress(),
+                username,
+                reason.description() + " (dropped packets of this allocation: " + total + ")");
+    }
+
+    /** Returns the reports of dropped packets, most recent first. */
+    public List<RejectedRequestSummary<DropReason>> drops() {
+        return drops.refusals();
     }
 
     /** Counts a refusal. Returns the line to log, or null if the rate limit suppresses it. */

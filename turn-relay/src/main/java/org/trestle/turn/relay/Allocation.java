@@ -1,7 +1,9 @@
 package org.trestle.turn.relay;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.TransportAddress;
@@ -10,6 +12,8 @@ import org.trestle.turn.stun.StunMessage;
 
 /** A TURN allocation (RFC 8656 section 3.2). It is confined to the event loop of its relay. */
 public final class Allocation {
+    private static final long DROP_REPORT_INTERVAL_NANOS = 10_000_000_000L;
+
     private final long id;
     private final RelayCredentials.KnownUser user;
     private final String keyLabel;
@@ -67,6 +71,11 @@ public final class Allocation {
     long packetsToClient;
     long bytesToClient;
     long packetsDropped;
+
+    /** The reasons for which a dropped packet has been reported since {@link #dropsReportedSince}; null if none has. */
+    private @Nullable Set<DropReason> reportedDrops;
+
+    private long dropsReportedSince;
 
     Allocation(
             long id,
@@ -143,6 +152,15 @@ public final class Allocation {
             return AddressFamily.IPV4;
         }
         return ipv6ExpiresAt - now <= 0 ? AddressFamily.IPV6 : null;
+    }
+
+    /** Returns true for the first packet that is dropped for this reason in each interval. */
+    boolean isDropReportDue(DropReason reason, long now) {
+        if (reportedDrops == null || now - dropsReportedSince >= DROP_REPORT_INTERVAL_NANOS) {
+            reportedDrops = EnumSet.noneOf(DropReason.class);
+            dropsReportedSince = now;
+        }
+        return reportedDrops.add(reason);
     }
 
     boolean isTcp() {

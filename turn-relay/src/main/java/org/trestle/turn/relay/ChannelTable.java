@@ -54,7 +54,6 @@ final class ChannelTable {
         if (size * 2 >= byNumber.length) {
             rebuild(byNumber.length * 2, Long.MIN_VALUE);
         }
-        binding.permission.channels++;
         put(binding);
     }
 
@@ -76,8 +75,6 @@ final class ChannelTable {
         for (ChannelBinding binding : old) {
             if (binding != null && (now == Long.MIN_VALUE || binding.isAlive(now))) {
                 put(binding);
-            } else if (binding != null) {
-                binding.permission.channels--;
             }
         }
     }

@@ -181,6 +181,9 @@ final class MediaForwarder {
         }
         long now = clock.nanos();
         ChannelBinding binding = allocation.channels.find(high, low, port);
+        if (binding != null && !binding.isAlive(now)) {
+            binding = null; // Its permission may have been removed, and installed again as another object.
+        }
         Permission permission = binding != null ? binding.permission : allocation.permissions.find(high, low);
         int length = payload.readableBytes();
         DropReason drop = length > MAX_PAYLOAD ? DropReason.TOO_LARGE : DropReason.NO_PERMISSION;
@@ -203,7 +206,7 @@ final class MediaForwarder {
         counters.add(Count.PACKETS_TO_CLIENT, 1);
         counters.add(Count.BYTES_TO_CLIENT, length);
         TurnClientTransport leg = allocation.leg;
-        if (binding != null && binding.isAlive(now)) {
+        if (binding != null) {
             leg.send(
                     channelData(binding.number, payload, length, leg.transport().isStream()));
         } else {
@@ -302,6 +305,10 @@ final class MediaForwarder {
         counters.add(reason);
         if (allocation != null) {
             allocation.packetsDropped++;
+            if (allocation.isDropReportDue(reason, clock.nanos())) {
+                events.dropped(
+                        allocation.leg.fiveTuple(), allocation.user().username(), reason, allocation.packetsDropped);
+            }
         }
     }
 

@@ -5,7 +5,10 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
 
-/** A permission to exchange data with one peer IP address for five minutes (RFC 8656 section 9). */
+/**
+ * A permission to exchange data with one peer IP address for five minutes (RFC 8656 section 9). Beyond the RFC, it also
+ * lasts as long as each channel to that address, because clients such as aioice renew only their channels.
+ */
 final class Permission {
     static final long LIFETIME_NANOS = 300_000_000_000L;
 
@@ -19,12 +22,6 @@ final class Permission {
     final boolean dependsOnPort;
 
     /**
-     * The number of channel bindings that refer to this permission. An expired permission is not removed while this
-     * number is positive. If the client renews the permission, the bindings then still refer to the current object.
-     */
-    int channels;
-
-    /**
      * Whether {@link RelayEventListener#receivedFromPeer} has been called for this peer since the permission was last
      * refreshed. Only the first packet after each refresh is reported.
      */
@@ -33,10 +30,11 @@ final class Permission {
     /** Whether a packet to a denied port of this peer has been reported since the permission was last refreshed. */
     boolean isDenialReported;
 
-    long expiresAt;
+    private long expiresAt;
     private @Nullable InetSocketAddress last;
 
-    Permission(long high, long low, boolean dependsOnPort) {
+    Permission(long high, long low, boolean dependsOnPort, long now) {
+        this.expiresAt = now;
         this.high = high;
         this.low = low;
         this.address = TransportAddress.ip(high, low);
@@ -47,8 +45,11 @@ final class Permission {
         return expiresAt - now > 0;
     }
 
-    void refresh(long now) {
-        expiresAt = now + LIFETIME_NANOS;
+    /** Makes the permission last at least until {@code until}. */
+    void refresh(long until) {
+        if (until - expiresAt > 0) {
+            expiresAt = until;
+        }
         isTrafficReported = false;
         isDenialReported = false;
     }

@@ -166,6 +166,7 @@ final class PermissionChannelBindHandler {
             allocation.channels.add(binding);
         }
         binding.expiresAt = now + ChannelBinding.LIFETIME_NANOS;
+        permission.refresh(binding.expiresAt);
         binding.checkedPolicyVersion = policyVersion;
         return null;
     }
@@ -179,14 +180,14 @@ final class PermissionChannelBindHandler {
     }
 
     private Permission permit(Allocation allocation, XorAddress address) {
+        long now = dependencies.clock().nanos();
         Permission permission = allocation.permissions.find(address.high(), address.low());
         if (permission == null) {
             boolean dependsOnPort = dependencies.peers().dependsOnPort(address.high(), address.low());
-            permission = new Permission(address.high(), address.low(), dependsOnPort);
-            permission.refresh(dependencies.clock().nanos());
+            permission = new Permission(address.high(), address.low(), dependsOnPort, now);
             allocation.permissions.add(permission);
         }
-        permission.refresh(dependencies.clock().nanos());
+        permission.refresh(now + Permission.LIFETIME_NANOS);
         return permission;
     }
 }

@@ -52,15 +52,11 @@ final class PermissionTable {
     /** Removes the expired permissions. */
     void sweep(long now) {
         for (Permission permission : table) {
-            if (permission != null && isRemovable(permission, now)) {
+            if (permission != null && !permission.isAlive(now)) {
                 rebuild(table.length, now);
                 return;
             }
         }
-    }
-
-    private static boolean isRemovable(Permission permission, long now) {
-        return permission.channels == 0 && !permission.isAlive(now);
     }
 
     private void rebuild(int length, long now) {
@@ -68,7 +64,7 @@ final class PermissionTable {
         table = new @Nullable Permission[length];
         size = 0;
         for (Permission permission : old) {
-            if (permission != null && (now == Long.MIN_VALUE || !isRemovable(permission, now))) {
+            if (permission != null && (now == Long.MIN_VALUE || permission.isAlive(now))) {
                 put(permission);
                 size++;
             }

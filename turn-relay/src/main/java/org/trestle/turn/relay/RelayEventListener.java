@@ -29,6 +29,13 @@ public interface RelayEventListener {
      */
     default void receivedFromPeer(InetAddress peer, String account) {}
 
+    /**
+     * Called when a packet of an allocation was dropped, at most once in ten seconds for each allocation and reason.
+     *
+     * @param total the number of the allocation's packets that have been dropped for any reason
+     */
+    default void dropped(FiveTuple client, String username, DropReason reason, long total) {}
+
     /** Ignores all events. */
     RelayEventListener NONE = new RelayEventListener() {
         @Override

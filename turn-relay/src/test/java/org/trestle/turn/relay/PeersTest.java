@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.AddressFamily;
@@ -201,16 +202,53 @@ final class PeersTest {
     }
 
     @Test
-    void aChannelOutlivesItsPermissionAndBothAreRenewed() {
+    void aClientThatRenewsOnlyItsChannelKeepsItsMedia() {
+        // aioice binds its channel again after 500 s, and never sends CreatePermission.
+        for (int second = 0; second < 1500; second += 10) {
+            if (second % 500 == 0) {
+                client.nonce = new byte[0];
+                assertTrue(client.refresh(600).isSuccess());
+                assertTrue(client.bind(0x4001, PEER).isSuccess());
+            }
+            sim.tickAfter(10);
+            client.channelData(0x4001, "out");
+            sim.fromPeer(port, PEER, new byte[4]);
+            assertEquals(0x40, client.received()[0], "ChannelData after " + second + " s");
+        }
+        assertEquals(150, sim.socket(port).sent.size());
+        assertEquals(List.of(), sim.drops);
+    }
+
+    @Test
+    void aPermissionEndsWithItsChannelAndCreatePermissionDoesNotShortenIt() {
         client.refresh(3600);
         client.bind(0x4001, PEER);
-        sim.tickAfter(301);
-        client.channelData(0x4001, "no permission");
-        assertEquals(1, sim.dropped(DropReason.NO_PERMISSION));
         client.permit(PEER);
-        client.channelData(0x4001, "again");
+        sim.tickAfter(599);
+        client.send(PEER, "in time");
         assertEquals(1, sim.socket(port).sent.size());
-        sim.tickAfter(298);
+        sim.clock.pass(2);
+        client.send(PEER, "late");
+        sim.fromPeer(port, PEER, new byte[1]);
+        assertEquals(2, sim.dropped(DropReason.NO_PERMISSION));
+    }
+
+    @Test
+    void droppedPacketsAreReportedOnceInTenSecondsForEachReason() {
+        for (int i = 0; i < 50; i++) {
+            sim.fromPeer(port, PEER, new byte[1]);
+            client.channelData(0x4001, "unbound");
+        }
+        sim.tickAfter(10);
+        client.send(PEER, "no permission");
+        assertEquals(List.of("NO_PERMISSION alice 1", "UNBOUND_CHANNEL alice 2", "NO_PERMISSION alice 101"), sim.drops);
+    }
+
+    @Test
+    void aPermissionCanOutliveItsChannel() {
+        client.refresh(3600);
+        client.bind(0x4001, PEER);
+        sim.tickAfter(599);
         client.permit(PEER);
         sim.tickAfter(2);
         client.channelData(0x4001, "the channel is over");

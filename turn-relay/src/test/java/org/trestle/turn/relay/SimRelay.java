@@ -24,6 +24,7 @@ final class SimRelay {
     final FakeCredentials credentials =
             new FakeCredentials().with("alice", "wonderland").with("bob", "builder");
     final List<String> refusals = new ArrayList<>();
+    final List<String> drops = new ArrayList<>();
     final List<String> events = new ArrayList<>();
     final List<String> activePeers = new ArrayList<>();
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
@@ -161,6 +162,11 @@ final class SimRelay {
         @Override
         public void receivedFromPeer(InetAddress peer, String account) {
             activePeers.add(peer.getHostAddress());
+        }
+
+        @Override
+        public void dropped(FiveTuple client, String username, DropReason reason, long total) {
+            drops.add(reason + " " + username + " " + total);
         }
 
         @Override

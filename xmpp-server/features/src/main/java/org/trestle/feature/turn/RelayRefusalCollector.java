@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.cluster.api.Cluster;
@@ -12,14 +13,16 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
-import org.trestle.turn.relay.RelayRefusal;
 
-/** Collects the refusals of the relays on all nodes, because a client may use any of them. Thread-safe. */
+/** Collects the refusals and dropped packets of the relays on all nodes, because a client may use any of them. Thread-safe. */
 public final class RelayRefusalCollector {
     private static final String SUBJECT = "turn.refusals";
 
     /** The overall timeout, which exceeds the timeout for a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** The code of a dropped packet, which gets no error response. */
+    static final int NO_CODE = 0;
 
     private final ClusterQuery clusterQuery;
 
@@ -34,8 +37,14 @@ public final class RelayRefusalCollector {
         this.clusterQuery = new ClusterQuery(cluster);
         clusterQuery.register(
                 SUBJECT,
-                () -> journal.refusals().stream()
-                        .map(RelayRefusalCollector::row)
+                () -> Stream.concat(
+                                journal.refusals().stream()
+                                        .map(line -> row(
+                                                line,
+                                                RelayEventLogger.label(line.cause()),
+                                                line.cause().code().number())),
+                                journal.drops().stream()
+                                        .map(line -> row(line, line.cause().label(), NO_CODE)))
                         .toList());
     }
 
@@ -52,11 +61,11 @@ public final class RelayRefusalCollector {
                 .toList();
     }
 
-    private static List<String> row(RejectedRequestSummary<RelayRefusal> line) {
+    private static List<String> row(RejectedRequestSummary<?> line, String cause, int code) {
         @Nullable String username = line.username();
         return List.of(
-                RelayEventLogger.label(line.cause()),
-                Integer.toString(line.cause().code().number()),
+                cause,
+                Integer.toString(code),
                 line.address(),
                 username == null ? "" : username,
                 line.detail(),

@@ -12,12 +12,7 @@ record RelayRejectionCount(String label, long count) {
     static Map<String, RelayRejectionCount> of(RelayUsage usage) {
         Map<String, RelayRejectionCount> counts = new LinkedHashMap<>();
         usage.refusals().forEach((refusal, count) -> add(counts, RelayEventLogger.label(refusal), count));
-        usage.drops()
-                .forEach((drop, count) -> add(
-                        counts,
-                        "dropped-"
-                                + drop.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-'),
-                        count));
+        usage.drops().forEach((drop, count) -> add(counts, drop.label(), count));
         return counts;
     }
 

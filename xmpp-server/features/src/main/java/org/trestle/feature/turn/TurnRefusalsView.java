@@ -30,7 +30,8 @@ final class TurnRefusalsView {
     private static String format(NodeRefusal refusal) {
         var line = refusal.line();
         return line.last() + "  " + refusal.node() + "  " + line.address() + "  "
-                + (line.username() == null ? "-" : line.username()) + "  " + line.times() + "  " + refusal.code() + " "
+                + (line.username() == null ? "-" : line.username()) + "  " + line.times() + "  "
+                + (refusal.code() == RelayRefusalCollector.NO_CODE ? "" : refusal.code() + " ")
                 + line.cause() + ": " + line.detail();
     }
 }
