@@ -84,7 +84,8 @@ final class NodeOptionsTest {
                         AttemptLimits.DEFAULT,
                         AnonymousLoginLimiter.Limits.DEFAULT,
                         null,
-                        List.of(CertificateJidField.XMPP_ADDR)),
+                        List.of(CertificateJidField.XMPP_ADDR),
+                        true),
                 config.xmpp().clients());
     }
 

@@ -60,6 +60,8 @@ public enum LoginRefusal {
     MALFORMED("malformed-request"),
     ENCODING("incorrect-encoding"),
     ABORTED("aborted"),
+    /** The stream has ended while the server waited for the answer to a challenge. */
+    ABANDONED("aborted"),
     /** The server could not check the credentials at this time. */
     UNAVAILABLE("temporary-auth-failure");
 

@@ -60,6 +60,7 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
     private final LoginRateLimiter attempts;
     private final SecureRandom random;
     private final Anonymous anonymous;
+    private final boolean downgradeProtection;
 
     /**
      * The settings for anonymous login.
@@ -87,6 +88,18 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
             LoginRateLimiter attempts,
             SecureRandom random,
             Anonymous anonymous) {
+        this(keys, certificates, attempts, random, anonymous, true);
+    }
+
+    /** @param downgradeProtection whether SCRAM's challenge has the attribute of XEP-0474 */
+    public AccountSaslMechanisms(
+            Keys keys,
+            ClientCertificates certificates,
+            LoginRateLimiter attempts,
+            SecureRandom random,
+            Anonymous anonymous,
+            boolean downgradeProtection) {
+        this.downgradeProtection = downgradeProtection;
         this.credentials = keys.credentials();
         this.tokens = keys.tokens();
         this.decoys = new DecoyScramKeys(keys.clusterKey(), KeyDerivation.ITERATIONS);
@@ -148,7 +161,12 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
             boolean plus = mechanism.equals(hash.plusMechanism());
             if (plus || mechanism.equals(hash.mechanism())) {
                 ScramServer.Parameters terms = new ScramServer.Parameters(
-                        hash, plus, offer.channel().bindings(), offer.mechanisms(), offer.domain(), nonce());
+                        hash,
+                        plus,
+                        offer.channel().bindings(),
+                        downgradeProtection ? offer.mechanisms() : List.of(),
+                        offer.domain(),
+                        nonce());
                 return new ScramExchange(
                         new ScramServer(terms, credentials, decoys), credentials, attempts, offer.channel());
             }

@@ -1,6 +1,7 @@
 package org.trestle.auth.sasl;
 
 import java.util.concurrent.CompletionStage;
+import org.trestle.auth.attempts.LoginRefusal;
 
 /**
  * One authentication attempt of one client. Calls are sequential: the next response may be passed only after the
@@ -19,5 +20,10 @@ public interface SaslExchange {
     /** Starts without an initial response, for mechanisms that distinguish this from an empty one. */
     default CompletionStage<SaslStep> begin() {
         return respond(new byte[0]);
+    }
+
+    /** Returns the report for the operator if the client never answers the latest challenge. */
+    default SaslStep.Failure abandoned() {
+        return new SaslStep.Failure(LoginRefusal.ABANDONED, "the client did not answer the challenge");
     }
 }

@@ -48,6 +48,19 @@ final class ScramExchange implements SaslExchange {
         };
     }
 
+    @Override
+    public SaslStep.Failure abandoned() {
+        SaslStep.Failure plain = SaslExchange.super.abandoned();
+        if (awaited != Awaited.LAST) {
+            return plain;
+        }
+        String hint = server.hasDowngradeProtection()
+                ? "; if it rejects the attribute of XEP-0474, as Strophe.js 1.6 does, upgrade it, or set"
+                        + " trestle.clients.scram-downgrade-protection = false"
+                : "";
+        return new SaslStep.Failure(plain.cause(), plain.text() + hint, jid.isEmpty() ? null : jid);
+    }
+
     /**
      * Handles the client-final-message. The rate limit applies here, because only this step tells a peer whether its
      * password is correct. A generated password cannot be guessed, so it passes at the limit too.

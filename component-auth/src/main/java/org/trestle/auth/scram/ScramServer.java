@@ -201,7 +201,7 @@ public final class ScramServer {
         opening = parsed;
         serverFirst = "r=" + parsed.nonce() + parameters.nonce() + ",s="
                 + Base64.getEncoder().encodeToString(chosen.salt()) + ",i=" + chosen.iterations();
-        if (!parameters.mechanisms().isEmpty()) {
+        if (hasDowngradeProtection()) {
             serverFirst += ",h="
                     + DowngradeProtectionHash.of(
                             parameters.hash(),
@@ -209,6 +209,11 @@ public final class ScramServer {
                             parameters.bindings().types());
         }
         return new ServerFirst(serverFirst.getBytes(StandardCharsets.US_ASCII), jid);
+    }
+
+    /** Returns whether the challenge has the hash of the offered mechanisms (XEP-0474). */
+    public boolean hasDowngradeProtection() {
+        return !parameters.mechanisms().isEmpty();
     }
 
     /** Checks the client's channel binding flag (RFC 5802 section 6). Returns null if it is acceptable. */

@@ -215,6 +215,28 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
     }
 
     @Test
+    void theDowngradeProtectionAndItsHintCanBeTurnedOff() throws Exception {
+        SaslMechanisms unprotected = new AccountSaslMechanisms(
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+                ClientCertificates.NONE,
+                LoginRateLimiter.standard(),
+                random,
+                new AccountSaslMechanisms.Anonymous(
+                        domain -> false, new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, () -> 0)),
+                false);
+        assertDowngradeProtection(true, mechanisms);
+        assertDowngradeProtection(false, unprotected);
+    }
+
+    private void assertDowngradeProtection(boolean expected, SaslMechanisms server) throws Exception {
+        SaslExchange scram = Objects.requireNonNull(server.start("SCRAM-SHA-1", server.offer("trestle.test", TLS)));
+        SaslStep.Challenge first = (SaslStep.Challenge) step(scram, "n,,n=alice,r=nonce");
+        assertEquals(expected, new String(first.data(), StandardCharsets.US_ASCII).contains(",h="));
+        assertEquals(expected, scram.abandoned().text().contains("trestle.clients.scram-downgrade-protection"));
+        assertEquals("alice@trestle.test", scram.abandoned().account());
+    }
+
+    @Test
     void anonymousLoginWorksWhereItIsAllowed() throws Exception {
         SaslMechanisms open = new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),

@@ -60,7 +60,8 @@ public final class LoginMechanisms {
                 certificates,
                 attempts,
                 new SecureRandom(),
-                new AccountSaslMechanisms.Anonymous(anonymous, anonymousLogins));
+                new AccountSaslMechanisms.Anonymous(anonymous, anonymousLogins),
+                clients.scramDowngradeProtection());
     }
 
     /**

@@ -47,13 +47,15 @@ public record XmppConfig(
      * @param anonymous the rate limits for anonymous logins
      * @param authorities the PEM file of the CAs that are trusted for client certificates, or null
      * @param certificateNames the certificate fields that are searched for JIDs
+     * @param scramDowngradeProtection whether SCRAM's challenge has the attribute of XEP-0474
      */
     public record Clients(
             boolean plainOnLoopback,
             AttemptLimits attempts,
             AnonymousLoginLimiter.Limits anonymous,
             @Nullable Path authorities,
-            List<CertificateJidField> certificateNames) {
+            List<CertificateJidField> certificateNames,
+            boolean scramDowngradeProtection) {
         public Clients {
             certificateNames = List.copyOf(certificateNames);
         }
@@ -89,7 +91,8 @@ public record XmppConfig(
                         options.list(
                                 "trestle.clients.certificate-names",
                                 "a list of xmpp-addr, email, dns and common-name",
-                                XmppConfig::source)),
+                                XmppConfig::source),
+                        options.flag("trestle.clients.scram-downgrade-protection")),
                 limits(options),
                 ProxyProtocolConfig.read(options, "trestle.proxy-protocol.client"),
                 ProxyProtocolConfig.read(options, "trestle.proxy-protocol.component"));

@@ -61,7 +61,8 @@ final class SaslFeature implements StreamFeature {
     private int declined;
     private String mechanism = "";
     /**
-     * The failure of the latest authentication attempt, if that attempt ended before any credentials were checked. It
+     * The failure of the latest authentication attempt, if that attempt ended before any credentials were checked, or
+     * its abandonment while a challenge is unanswered. It
      * is not reported as a failed login yet, because the client may still succeed with another mechanism.
      */
     private SaslStep.@Nullable Failure open;
@@ -210,9 +211,14 @@ final class SaslFeature implements StreamFeature {
             if (response == null) {
                 refuse(LoginRefusal.ENCODING, "this is not base64");
             } else {
+                open = isAwaitingAnswer() ? null : open;
                 stream.await(exchange.respond(response), (step, failure) -> step(step));
             }
         }
+    }
+
+    private boolean isAwaitingAnswer() {
+        return open != null && open.cause() == LoginRefusal.ABANDONED;
     }
 
     /** Decodes strictly (RFC 6120 6.4.2): whitespace is invalid, and a single {@code =} means empty data. */
@@ -235,6 +241,7 @@ final class SaslFeature implements StreamFeature {
             String data = challenge.data().length == 0 && !isSasl2()
                     ? "="
                     : Base64.getEncoder().encodeToString(challenge.data());
+            open = exchange == null ? open : exchange.abandoned();
             stream.sendXml("<challenge xmlns='" + profile + "'>" + data + "</challenge>");
         } else if (step instanceof SaslStep.Success success) {
             if (!negotiation.issueCredential(mechanism, success, fast)) {
@@ -340,7 +347,7 @@ final class SaslFeature implements StreamFeature {
     }
 
     /**
-     * Reports a failed login if the stream ends after an attempt that was declined before any credentials were checked.
+     * Reports a failed login if the stream ends during an attempt, or after one that was declined before any credentials were checked.
      */
     @Override
     public void streamEnded() {
