@@ -116,6 +116,19 @@ public final class RemoteServerTrustManager extends X509ExtendedTrustManager {
     }
 
     private Refused explained(X509Certificate[] chain, String kind, CertificateException refused) {
+        try {
+            delegate.checkServerTrusted(chain, kind); // Check again without the host name, to isolate the cause.
+        } catch (CertificateException untrusted) {
+            return explainedChain(chain, refused);
+        }
+        return new Refused(
+                "its certificate is for " + names(chain[0])
+                        + ": connect to the server by that name, or give it a certificate for the configured name",
+                refused);
+    }
+
+    /** The dates matter only in a chain that is refused, because a trusted one may end with an expired cross-certificate. */
+    private Refused explainedChain(X509Certificate[] chain, CertificateException refused) {
         Instant now = Instant.now();
         for (X509Certificate each : chain) {
             String subject = each.equals(chain[0]) ? "its certificate" : "the certificate of its CA " + name(each);
@@ -129,16 +142,8 @@ public final class RemoteServerTrustManager extends X509ExtendedTrustManager {
                         subject + " is not valid before " + from + ": check the clocks of both hosts", refused);
             }
         }
-        try {
-            delegate.checkServerTrusted(chain, kind); // Check again without the host name, to isolate the cause.
-        } catch (CertificateException unknown) {
-            String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
-            return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + remedy, refused);
-        }
-        return new Refused(
-                "its certificate is for " + names(chain[0])
-                        + ": connect to the server by that name, or give it a certificate for the configured name",
-                refused);
+        String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
+        return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + remedy, refused);
     }
 
     private static String name(X509Certificate certificate) {

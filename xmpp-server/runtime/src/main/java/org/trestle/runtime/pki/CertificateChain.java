@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.net.ServerIdentity;
@@ -16,21 +17,73 @@ import org.trestle.net.ServerIdentity;
  * root is omitted because clients have it.
  *
  * @param certificates the chain, starting with the server's certificate
- * @param incomplete whether the issuer of the last certificate was not supplied, not even as a root
+ * @param incomplete whether no root was supplied that has signed one of the certificates
  */
 public record CertificateChain(List<X509Certificate> certificates, boolean incomplete) {
 
-    /** Builds the chain of {@code leaf} from the given certificates, which may be in any order. */
+    /**
+     * Builds the chain of {@code leaf} from the given certificates, which may be in any order. Like clients, it does without
+     * an expired certificate if valid ones lead to a trusted root, as in a bundle with an old cross-certificate.
+     */
     static CertificateChain of(X509Certificate leaf, Collection<X509Certificate> given, Instant now) {
-        List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
-        X509Certificate last = leaf;
-        X509Certificate issuer = issuer(last, given, now);
-        while (issuer != null && !isRoot(issuer) && chain.stream().noneMatch(issuer::equals)) {
-            chain.add(issuer);
-            last = issuer;
-            issuer = issuer(last, given, now);
+        List<X509Certificate> chain = extend(List.of(leaf), given, now);
+        if (chain.stream().skip(1).anyMatch(each -> !isValid(each, now))) {
+            List<X509Certificate> valid = valid(given, now);
+            List<X509Certificate> roots = new ArrayList<>(systemTrustAnchors(now));
+            valid.stream().filter(CertificateChain::isRoot).forEach(roots::add);
+            List<X509Certificate> path = new ArrayList<>(List.of(leaf));
+            if (findPath(path, new ArrayList<>(valid), roots, now)) {
+                // Valid cross-certificates stay, because older clients may need them.
+                chain = extend(path, valid, now);
+            }
         }
-        return new CertificateChain(chain, issuer == null && !isRoot(last));
+        List<X509Certificate> roots =
+                given.stream().filter(CertificateChain::isRoot).toList();
+        return new CertificateChain(
+                chain, chain.stream().noneMatch(each -> isRoot(each) || issuer(each, roots, now) != null));
+    }
+
+    /** Returns the chain with the issuers of its last certificate, up to but excluding a root. */
+    private static List<X509Certificate> extend(
+            List<X509Certificate> start, Collection<X509Certificate> given, Instant now) {
+        List<X509Certificate> chain = new ArrayList<>(start);
+        X509Certificate issuer = issuer(chain.get(chain.size() - 1), given, now);
+        while (issuer != null && !isRoot(issuer) && !chain.contains(issuer)) {
+            chain.add(issuer);
+            issuer = issuer(issuer, given, now);
+        }
+        return chain;
+    }
+
+    /**
+     * Appends issuers to {@code path} until a root has signed its last certificate, and returns whether that is possible. Each
+     * certificate is removed from {@code untried} when it is tried, so the search ends even if CAs have signed each other.
+     */
+    private static boolean findPath(
+            List<X509Certificate> path, List<X509Certificate> untried, List<X509Certificate> roots, Instant now) {
+        X509Certificate last = path.get(path.size() - 1);
+        if (issuer(last, roots, now) != null) {
+            return true;
+        }
+        for (X509Certificate next = issuer(last, untried, now); next != null; next = issuer(last, untried, now)) {
+            untried.remove(next);
+            path.add(next);
+            if (findPath(path, untried, roots, now)) {
+                return true;
+            }
+            path.remove(path.size() - 1);
+        }
+        return false;
+    }
+
+    /**
+     * Returns the issuers that a client checks if it trusts the same roots as this host. It ignores those that follow the
+     * first certificate that such a root has signed.
+     */
+    static List<X509Certificate> neededIssuers(ServerIdentity identity, Instant now) {
+        List<X509Certificate> chain = identity.chain();
+        int trusted = firstTrusted(chain, now);
+        return chain.subList(1, trusted < 0 ? chain.size() : trusted + 1);
     }
 
     /**
@@ -39,9 +92,22 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
      */
     static @Nullable String missingIssuer(ServerIdentity identity, Instant now) {
         X509Certificate last = identity.chain().get(identity.chain().size() - 1);
-        return identity.open() && issuer(last, systemTrustAnchors(), now) == null
+        return identity.open() && firstTrusted(identity.chain(), now) < 0
                 ? last.getIssuerX500Principal().getName()
                 : null;
+    }
+
+    /** Returns the index of the first certificate that a root of this host has signed, or -1. */
+    private static int firstTrusted(List<X509Certificate> chain, Instant now) {
+        List<X509Certificate> roots = systemTrustAnchors(now);
+        return IntStream.range(0, chain.size())
+                .filter(index -> issuer(chain.get(index), roots, now) != null)
+                .findFirst()
+                .orElse(-1);
+    }
+
+    private static List<X509Certificate> valid(Collection<X509Certificate> certificates, Instant now) {
+        return certificates.stream().filter(each -> isValid(each, now)).toList();
     }
 
     public static boolean isRoot(X509Certificate certificate) {
@@ -75,10 +141,10 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
                 && !now.isAfter(certificate.getNotAfter().toInstant());
     }
 
-    /** Returns the CAs that this host trusts, including any private CA that is installed on it. */
-    private static List<X509Certificate> systemTrustAnchors() {
+    /** Returns the valid CAs that this host trusts, including any private CA that is installed on it. */
+    private static List<X509Certificate> systemTrustAnchors(Instant now) {
         try {
-            return List.of(ChainTrustManager.standard(null).getAcceptedIssuers());
+            return valid(List.of(ChainTrustManager.standard(null).getAcceptedIssuers()), now);
         } catch (GeneralSecurityException failure) {
             return List.of();
         }

@@ -30,9 +30,11 @@ public final class CertificateChecks {
         List<String> found = new ArrayList<>();
         X509Certificate own = identity.certificate();
         validity(found, "it", own, now);
-        for (X509Certificate issuer :
-                identity.chain().subList(1, identity.chain().size())) {
-            validity(found, "its issuer " + issuer.getSubjectX500Principal().getName(), issuer, now);
+        // A cross-certificate can expire while it is in use. The host's trust store is read only then.
+        if (identity.chain().stream().anyMatch(each -> !CertificateChain.isValid(each, now))) {
+            for (X509Certificate issuer : CertificateChain.neededIssuers(identity, now)) {
+                validity(found, "its issuer " + issuer.getSubjectX500Principal().getName(), issuer, now);
+            }
         }
         names(found, own, domain);
         String missing = identity.chain().size() > 1 ? null : CertificateChain.missingIssuer(identity, now);

@@ -127,6 +127,14 @@ public record TestCa(String name, KeyPair key, X509Certificate certificate) {
         return new TestCa(other, issued.key(), issued.certificate());
     }
 
+    /** Certifies the name and key of another CA, until {@code left} from now. */
+    public X509Certificate crossSign(TestCa other, Duration left) throws Exception {
+        CertificateSpec spec =
+                new CertificateSpec("CN=" + other.name()).with(other.key()).valid(Duration.ofDays(900), left);
+        spec.isCa = true;
+        return issue(spec).certificate();
+    }
+
     public Issued issue(CertificateSpec spec) throws Exception {
         return new Issued(spec.key, build(spec, "CN=" + name, key));
     }

@@ -59,6 +59,43 @@ final class TlsIdentityFileReaderTest {
     }
 
     @Test
+    void omitsAnExpiredCrossCertificateInAnyOrderIfTheRootIsKnown() throws Exception {
+        TestCa root = TestCa.root("New Root");
+        TestCa old = TestCa.root("Old Root");
+        TestCa retired = TestCa.root("Retired");
+        TestCa lower = root.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=example.com", "example.com"));
+        // The second certificate for Lower is valid, but leads only to an expired one.
+        List<X509Certificate> bundle = new ArrayList<>(List.of(
+                lower.certificate(),
+                retired.crossSign(lower, Duration.ofDays(9)),
+                old.crossSign(retired, Duration.ofDays(-1)),
+                old.crossSign(root, Duration.ofDays(-1)),
+                root.certificate()));
+        Random random = new Random(20);
+        for (int i = 0; i < 10; i++) {
+            Collections.shuffle(bundle, random);
+            ServerIdentity identity = identity(issued, null, pem(bundle));
+            assertEquals(List.of(issued.certificate(), lower.certificate()), identity.chain());
+            assertEquals(List.of(), CertificateChecks.problems(identity, "example.com", NOW));
+            assertNull(CertificateChecks.chainWarning(identity, NOW));
+        }
+    }
+
+    @Test
+    void objectsToAnExpiredIssuerThatClientsNeed() throws Exception {
+        TestCa old = TestCa.root("Old Root");
+        TestCa upper = TestCa.root("Upper");
+        TestCa lower = upper.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=example.com", "example.com"));
+        List<X509Certificate> bundle =
+                List.of(lower.certificate(), old.crossSign(upper, Duration.ofDays(-1)), old.certificate());
+        List<String> found = CertificateChecks.problems(identity(issued, null, pem(bundle)), "example.com", NOW);
+        assertEquals(1, found.size(), found.toString());
+        assertEquals("its issuer CN=Upper has expired", found.get(0).replaceFirst(" \\(.*", ""));
+    }
+
+    @Test
     void prefersTheNewerCertificateForAKey() throws Exception {
         TestCa root = TestCa.root("Root");
         Issued former = root.issue(
