@@ -223,7 +223,7 @@ final class ConsoleTest {
             String silent = "xmpp: the node in " + directory + " runs, but does not answer: if its process was stopped,"
                     + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
             long start = System.nanoTime();
-            assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
+            assertEquals(new Run(2, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
             assertTrue(
                     System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30),
                     "the check times out instead of waiting forever");

@@ -10,6 +10,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,15 @@ public final class CommandLineClient {
     static final String SOCKET = "admin.sock";
     private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String UNREACHABLE = "unreachable";
+
+    /** The option of a status command for monitoring systems; see {@code CheckResult}. */
+    static final String CHECK_OPTION = "--check";
+
+    private static final int EXIT_NOT_SERVING = 2;
+
+    /** Monitoring systems allow 10 s, which must also cover the start of Java. */
+    private static final long CHECK_TIMEOUT_MILLIS = 7000;
+
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]   runs a node in the foreground
             trestle prepare [--quick]                  makes nodes start faster; run it once after installing
@@ -65,6 +76,7 @@ public final class CommandLineClient {
     private final String program;
     private @Nullable OperatorFileWriter writing;
     private boolean json;
+    private boolean check;
 
     /** Returns one line for each program, with its purpose. */
     public static String usage() {
@@ -109,6 +121,7 @@ public final class CommandLineClient {
 
     private int run(List<String> commandLine) throws IOException {
         json = commandLine.contains("--json");
+        check = commandLine.contains(CHECK_OPTION);
         String directory = DataDirectoryLocator.find();
         for (int i = 0; i < commandLine.size(); i++) {
             String word = commandLine.get(i);
@@ -157,27 +170,39 @@ public final class CommandLineClient {
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
             return fail("the path of the data directory is too long for a Unix socket: ".concat(directory.toString()));
         }
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHECK_TIMEOUT_MILLIS);
         if (!ResponsivenessProbe.responds(directory)) {
-            return withoutNode(
-                    commandLine,
-                    ResponsivenessProbe.description(directory)
-                            .concat(": ")
-                            .concat(ResponsivenessProbe.remedy(directory)));
+            return withoutNode(commandLine, silence(directory));
         }
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
             } catch (IOException refused) {
+                // A user who may not ask the node learns nothing about its health.
+                check &= !UnreachableNodeDiagnosis.isForbidden(directory, socket);
                 return withoutNode(commandLine, UnreachableNodeDiagnosis.explain(program, directory, socket));
             }
+            if (check) {
+                new ChannelDeadline(channel, deadline).start();
+            }
             return exchange(channel, commandLine);
+        } catch (ClosedChannelException timedOut) {
+            return unreachable(silence(directory));
         } catch (IOException exception) {
-            return fail(
-                    UNREACHABLE,
-                    "the node in "
-                            .concat(directory.toString())
-                            .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
+            return unreachable("the node in "
+                    .concat(directory.toString())
+                    .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
         }
+    }
+
+    private static String silence(Path directory) {
+        return ResponsivenessProbe.description(directory).concat(": ").concat(ResponsivenessProbe.remedy(directory));
+    }
+
+    /** Reports a node that has stopped or hangs. It serves no clients, which is the answer to {@code --check}. */
+    private int unreachable(String reason) throws IOException {
+        int exit = fail(UNREACHABLE, reason);
+        return check ? EXIT_NOT_SERVING : exit;
     }
 
     /** Returns whether the command line asks for help, by the same rules that the node applies. */
@@ -206,7 +231,7 @@ public final class CommandLineClient {
      * version; any other command fails with {@code reason}.
      */
     private int withoutNode(List<String> commandLine, String reason) throws IOException {
-        return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : fail(UNREACHABLE, reason);
+        return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : unreachable(reason);
     }
 
     private int withAllJars(String method, List<String> commandLine, String reason) throws IOException {

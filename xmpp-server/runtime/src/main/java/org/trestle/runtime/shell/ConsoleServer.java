@@ -47,7 +47,8 @@ public final class ConsoleServer implements AutoCloseable {
     private static final long IDLE_SECONDS = 60;
 
     /**
-     * The number of extra threads that send an error message to clients when too many commands are running. If these
+     * The number of extra threads that send an error message to clients when too many commands are running, or run
+     * a health check. If these
      * threads are busy too, a new connection is closed without a message.
      */
     private static final int REFUSAL_THREADS = 4;
@@ -186,6 +187,11 @@ public final class ConsoleServer implements AutoCloseable {
     }
 
     private int run(CommandLineInvocation invocation, Terminal terminal) throws IOException {
+        // A monitoring system must learn the node's state, however many other commands run or hang. The threads limit
+        // these.
+        if (invocation.arguments().contains(CommandLineClient.CHECK_OPTION)) {
+            return console.run(invocation, terminal);
+        }
         if (!permits.tryAcquire()) {
             String refusal = limit + " console commands are already running on this node; try again in a moment";
             terminal.err("FAILURE: " + refusal + "\n");

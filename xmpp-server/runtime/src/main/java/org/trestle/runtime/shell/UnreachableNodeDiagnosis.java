@@ -16,8 +16,8 @@ final class UnreachableNodeDiagnosis {
     private UnreachableNodeDiagnosis() {}
 
     static String explain(String program, Path directory, Path socket) throws IOException {
-        Path firstInaccessible = firstInaccessible(directory);
-        if (firstInaccessible != null || (Files.exists(socket) && !Files.isWritable(socket))) {
+        if (isForbidden(directory, socket)) {
+            Path firstInaccessible = firstInaccessible(directory);
             String owner = Files.getOwner(firstInaccessible == null ? socket : firstInaccessible)
                     .getName();
             return explainOtherOwner(program, directory, owner, listens(socket));
@@ -39,6 +39,11 @@ final class UnreachableNodeDiagnosis {
                 .concat(": start it with \"")
                 .concat(NodeStartCommandHint.of(directory))
                 .concat("\", or select another node with --node DIR");
+    }
+
+    /** Returns whether the current user lacks the permission to reach the socket. */
+    static boolean isForbidden(Path directory, Path socket) {
+        return firstInaccessible(directory) != null || (Files.exists(socket) && !Files.isWritable(socket));
     }
 
     static String explainOtherOwner(String program, Path directory, String owner, boolean runs) {
