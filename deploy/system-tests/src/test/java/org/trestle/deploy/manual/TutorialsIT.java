@@ -47,18 +47,12 @@ final class TutorialsIT {
         follow(new Part("cluster.md", 1, 12));
     }
 
-    /** A slixmpp component answers a client on another node after the leader was killed, and after its next node froze. */
+    /** The example bridge keeps a call when its node is killed, and then runs as a pool. */
     @Test
     void clusterAndComponent() throws IOException, InterruptedException {
         Programs.needPythonModule("slixmpp");
-        follow(new Part("cluster.md", 1, 5), new Part("component.md", 1, 6));
-    }
-
-    /** The pool needs only the program of the first step. */
-    @Test
-    void clusterAndPool() throws IOException, InterruptedException {
-        Programs.needPythonModule("slixmpp");
-        follow(new Part("cluster.md", 1, 4), new Part("component.md", 1, 1), new Part("component.md", 7, 12));
+        Programs.needInCi("openssl");
+        follow(new Part("cluster.md", 1, 4), new Part("component.md", 1, 11));
     }
 
     private void follow(Part... parts) throws IOException {

@@ -13,6 +13,7 @@ import org.jivesoftware.smack.iqrequest.IQRequestHandler;
 import org.jivesoftware.smack.packet.IQ;
 import org.jivesoftware.smack.packet.Stanza;
 import org.jivesoftware.smack.packet.UnparsedIQ;
+import org.jxmpp.jid.Jid;
 import org.trestle.deploy.support.Await;
 import org.trestle.turn.probe.ProbeLogin;
 
@@ -23,15 +24,22 @@ public final class AdvertisedRelays {
     private static final Pattern ATTRIBUTE = Pattern.compile("([a-z]+)=['\"]([^'\"]*)['\"]");
 
     private final TestClient client;
+    private final Jid provider;
     private final List<Service> pushed = new CopyOnWriteArrayList<>();
 
-    private AdvertisedRelays(TestClient client) {
+    private AdvertisedRelays(TestClient client, Jid provider) {
         this.client = client;
+        this.provider = provider;
     }
 
     /** Returns the view of {@code client}, which accepts pushed changes from now on. */
     public static AdvertisedRelays of(TestClient client) {
-        AdvertisedRelays relays = new AdvertisedRelays(client);
+        return of(client, client.connection().getXMPPServiceDomain());
+    }
+
+    /** Like {@link #of(TestClient)}, but asks {@code provider} instead of the server. */
+    public static AdvertisedRelays of(TestClient client, Jid provider) {
+        AdvertisedRelays relays = new AdvertisedRelays(client, provider);
         client.connection()
                 .registerIQRequestHandler(
                         new AbstractIqRequestHandler("services", NAMESPACE, IQ.Type.set, IQRequestHandler.Mode.sync) {
@@ -104,7 +112,7 @@ public final class AdvertisedRelays {
     private List<Service> ask() {
         try {
             ServicesRequest question = new ServicesRequest();
-            question.setTo(client.connection().getXMPPServiceDomain());
+            question.setTo(provider);
             IQ answer = client.connection().sendIqRequestAndWaitForResponse(question);
             return in(answer);
         } catch (SmackException | XMPPException refused) {
