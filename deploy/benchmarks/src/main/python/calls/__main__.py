@@ -110,7 +110,7 @@ def percentile(histogram, share):
 
 async def measure(site, size, options):
     """Runs one call. Returns whether every stream reached every participant, and the results by their labels."""
-    call_id = site.command("space", "add", f"Call of {size}", "--uri", "none")["callId"]
+    call_id = site.command("space", "add", f"Call of {size}", "--uri", "none", "--passcode", "none")["callId"]
     counts = Measurement()
     streams = [(*pair, kind) for pair in itertools.permutations(range(size), 2) for kind in (0, 1)]
     others = asyncio.all_tasks()

@@ -60,6 +60,26 @@ final class SupportTest {
         return texts;
     }
 
+    private static Map<String, String> bundle(CommandDispatcher commands) throws Exception {
+        ConsoleCommand<?> bundle = commands.find(List.of("support", "bundle"));
+        String json = ApiCommandCall.run(bundle, Map.of(), "admin", ConsoleCommand.Permission.CHANGE)
+                .json();
+        int start = json.indexOf("base64,") + "base64,".length();
+        return unpacked(Base64.getDecoder().decode(json.substring(start, json.indexOf('"', start))));
+    }
+
+    @Test
+    void bundleContainsNoCallId() throws Exception {
+        try (Node node = RunningNodeFixture.startNode(data)) {
+            run(node.commands(), "space add", Map.of("name", List.of("Board"), "call-id", List.of("730914628")));
+
+            Map<String, String> texts = bundle(node.commands());
+
+            assertTrue(texts.getOrDefault("cluster/space-list.txt", "").contains("Board"), texts.keySet()::toString);
+            texts.forEach((name, text) -> assertTrue(!text.contains("730914628"), name));
+        }
+    }
+
     @Test
     void bundleContainsNoSecret() throws Exception {
         FakeNode node = new FakeNode(data);
@@ -114,12 +134,7 @@ final class SupportTest {
         node.log(Files.readString(data.resolve("pki/own.key")).replace('\n', ' '));
         node.log("join trestle-" + secret("aevkfsbvxhoiwte7uoedrg7g2uc3j4ieu3oli6ocooa5g32cirq"));
 
-        ConsoleCommand<?> bundle = commands.find(List.of("support", "bundle"));
-        String json = ApiCommandCall.run(bundle, Map.of(), "admin", ConsoleCommand.Permission.CHANGE)
-                .json();
-        int start = json.indexOf("base64,") + "base64,".length();
-        String base64 = json.substring(start, json.indexOf('"', start));
-        Map<String, String> texts = unpacked(Base64.getDecoder().decode(base64));
+        Map<String, String> texts = bundle(commands);
 
         assertEquals("index.txt", texts.keySet().iterator().next());
         for (String name : List.of(

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.calls.live.SpaceCredentialReplacer;
 import org.trestle.feature.calls.space.AccessMethod;
+import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore.Generate;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
@@ -68,6 +69,27 @@ final class SpaceAccessTest {
         assertTrue(carol.received().contains("<revoked"));
         assertEquals("joined", dan.rejoin());
         assertEquals("not-authorized", bob.join("call='2000' passcode='1357'"));
+    }
+
+    @Test
+    void aNewLinkEndsEveryWayThatTheOldOneHasRevealedAndNoOther() throws Exception {
+        AccessMethod open =
+                await(access.addMethod(space, Map.of(MeetingSpaceField.CALL_ID, "2000"), "", Generate.NOTHING));
+        Generate newLink = new Generate(false, true);
+        Person bob = hosted.person("bob");
+
+        MeetingSpace changed = await(hosted.spaces.change(space, Map.of(), newLink));
+        assertEquals("not-authorized", bob.join(PASSCODE));
+        assertEquals("joined", hosted.person("carol").join("call='2000'"));
+        String passcode = "call='1000' passcode='" + changed.get(MeetingSpaceField.PASSCODE) + "'";
+
+        await(access.changeMethod(space, open.id(), Map.of(), null, newLink));
+        assertEquals("not-authorized", bob.join("call='2000'"));
+        assertEquals("not-authorized", bob.join("call='2000' secret='" + open.get(MeetingSpaceField.SECRET) + "'"));
+        assertEquals("joined", bob.join(passcode));
+
+        await(hosted.spaces.change(space, Map.of(MeetingSpaceField.PASSCODE, "1357"), newLink));
+        assertEquals("joined", hosted.person("dan").join("call='1000' passcode='1357'"));
     }
 
     @Test

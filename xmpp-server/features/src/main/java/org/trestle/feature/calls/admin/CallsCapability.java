@@ -119,6 +119,7 @@ public final class CallsCapability {
 
         NodeHooks hooks = node.hooks();
         hooks.addRoute(joinRoute(node, parts.bridges(), parts.otherNodes()));
+        hooks.addSecrets(stores.spaces()::credentials);
         DrainingSites draining = new DrainingSites(cluster);
         hooks.addSiteServices(() -> stores.calls().hosts().available().stream()
                 .map(host -> new SiteService(

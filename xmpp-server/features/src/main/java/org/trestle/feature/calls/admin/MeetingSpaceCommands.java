@@ -157,7 +157,7 @@ public final class MeetingSpaceCommands {
                 CommandDefinition.transaction(
                         "space add",
                         "<name> " + FIELD_OPTIONS,
-                        "adds a space, and prints its call ID and join link",
+                        "adds a space, and prints its join link; a generated call ID gets a passcode",
                         FIELDS,
                         MeetingSpaceCommands::add),
                 CommandDefinition.readOnly(
@@ -177,7 +177,7 @@ public final class MeetingSpaceCommands {
                 CommandDefinition.change(
                         "space set",
                         "<space> [--name NAME] " + FIELD_OPTIONS + " [--new-link]",
-                        "changes a space; the value none unsets a field, and --new-link ends the join link and its admissions",
+                        "changes a space; the value none unsets a field, and --new-link replaces the join link and the passcode, and ends their admissions",
                         FIELDS,
                         MeetingSpaceCommands::set),
                 CommandDefinition.change(
@@ -211,6 +211,10 @@ public final class MeetingSpaceCommands {
             values.put(MeetingSpaceField.URI, uri);
         }
         Generate generate = new Generate(!values.containsKey(MeetingSpaceField.CALL_ID), false);
+        if (generate.callIdIfMissing()) {
+            // Nobody has asked for this call ID, so it must not admit by itself.
+            values.putIfAbsent(MeetingSpaceField.PASSCODE, services.spaces().firstPasscode());
+        }
         MeetingSpace space =
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate));
         if (!request.batch() && services.calls().hosts().available().isEmpty()) {

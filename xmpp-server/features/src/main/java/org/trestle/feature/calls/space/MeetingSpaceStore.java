@@ -8,10 +8,12 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +21,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,14 +56,21 @@ public final class MeetingSpaceStore {
     private static final int SECRET_BYTES = 16;
     private static final int CALL_ID_DIGITS = 9;
 
+    /** This is less than {@link #MIN_REPLACED_PASSCODE_DIGITS}, so that a first passcode is not taken for a revocation. */
+    private static final int FIRST_PASSCODE_DIGITS = 6;
+
+    static final int MIN_REPLACED_PASSCODE_DIGITS = 8;
+
     private final Tables tables;
     private final SecureRandom random;
 
     /**
-     * Selects the values that the store generates when it adds or updates a space: a call ID if the space has none, and
-     * a new secret for the join link.
+     * Selects the values that the store generates when it adds or updates a space or an access method.
+     *
+     * @param newLink whether to {@linkplain #withNewCredentials replace the link and the passcode}. A passcode that the same
+     *     request gives takes precedence.
      */
-    public record Generate(boolean callIdIfMissing, boolean newSecret) {
+    public record Generate(boolean callIdIfMissing, boolean newLink) {
         public static final Generate NOTHING = new Generate(false, false);
     }
 
@@ -86,6 +96,19 @@ public final class MeetingSpaceStore {
                 .map(MeetingSpaceStore::decode)
                 .filter(Objects::nonNull)
                 .sorted(Comparator.comparing(MeetingSpace::displayName, String.CASE_INSENSITIVE_ORDER))
+                .toList();
+    }
+
+    /** Returns everything that admits to a space. A call ID does so by itself unless it has a passcode. */
+    public List<String> credentials() {
+        return list().stream()
+                .flatMap(space -> Stream.concat(
+                        Stream.of(space), space.accessMethods().stream().map(space::through)))
+                .flatMap(way -> Stream.of(
+                        way.get(MeetingSpaceField.SECRET),
+                        way.get(MeetingSpaceField.PASSCODE),
+                        way.get(MeetingSpaceField.CALL_ID)))
+                .filter(Objects::nonNull)
                 .toList();
     }
 
@@ -262,16 +285,49 @@ public final class MeetingSpaceStore {
                 || (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT)) {
             values.remove(MeetingSpaceField.PERSONAL);
         }
+        return replacement(change, before, before.withValues(withGenerated(values, changes.keySet(), generate)), version);
+    }
+
+    /** Completes the values of a space or an access method, of which the request has set the fields {@code given}. */
+    Map<MeetingSpaceField, String> withGenerated(
+            Map<MeetingSpaceField, String> stated, Set<MeetingSpaceField> given, Generate generate) {
+        Map<MeetingSpaceField, String> values = new HashMap<>(stated);
         if (generate.callIdIfMissing()) {
             values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> unusedCallId());
         }
-        if (generate.newSecret() || !values.containsKey(MeetingSpaceField.SECRET)) {
+        if (generate.newLink() && !given.contains(MeetingSpaceField.PASSCODE)) {
+            return withNewCredentials(values);
+        }
+        if (generate.newLink() || !values.containsKey(MeetingSpaceField.SECRET)) {
             values.put(MeetingSpaceField.SECRET, newSecret());
         }
-        return replacement(change, before, before.withValues(values), version);
+        return values;
     }
 
-    String newSecret() {
+    /**
+     * Replaces everything with which the holder of a link could return. The link contains the call ID, and a participant can
+     * read the passcode. The call ID keeps naming its space, so it gets a passcode if it has none.
+     */
+    Map<MeetingSpaceField, String> withNewCredentials(Map<MeetingSpaceField, String> before) {
+        Map<MeetingSpaceField, String> values = new HashMap<>(before);
+        values.put(MeetingSpaceField.SECRET, newSecret());
+        String passcode = before.getOrDefault(MeetingSpaceField.PASSCODE, "");
+        if (!passcode.isEmpty() || before.containsKey(MeetingSpaceField.CALL_ID)) {
+            values.put(MeetingSpaceField.PASSCODE, digits(Math.max(MIN_REPLACED_PASSCODE_DIGITS, passcode.length())));
+        }
+        return values;
+    }
+
+    /** Returns a passcode for a new space whose creator has chosen neither a passcode nor a call ID. */
+    public String firstPasscode() {
+        return digits(FIRST_PASSCODE_DIGITS);
+    }
+
+    private String digits(int count) {
+        return random.ints(count, 0, 10).mapToObj(Integer::toString).collect(Collectors.joining());
+    }
+
+    private String newSecret() {
         byte[] secret = new byte[SECRET_BYTES];
         random.nextBytes(secret);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
@@ -348,7 +404,7 @@ public final class MeetingSpaceStore {
         return (field == MeetingSpaceField.CALL_ID ? "call/" : "uri/") + value;
     }
 
-    String unusedCallId() {
+    private String unusedCallId() {
         while (true) {
             StringBuilder id = new StringBuilder().append(1 + random.nextInt(9));
             while (id.length() < CALL_ID_DIGITS) {

@@ -109,12 +109,15 @@ public final class OwnSpaceStore implements AutoCloseable {
                 .toList();
     }
 
-    /** Creates a space with a new call ID. Fails with {@link ErrorCategory#FORBIDDEN} if the user's quota is used up. */
+    /** Creates a space with a new call ID, and with a new passcode unless one is given. Fails with {@link ErrorCategory#FORBIDDEN} if the user's quota is used up. */
     public CompletionStage<MeetingSpace> add(String owner, Map<MeetingSpaceField, String> values) {
         Map<MeetingSpaceField, String> all = new EnumMap<>(MeetingSpaceField.class);
         all.putAll(values);
         all.put(MeetingSpaceField.OWNER_JID, owner);
         all.put(MeetingSpaceField.PERSONAL, "true");
+        if (all.getOrDefault(MeetingSpaceField.PASSCODE, "").isEmpty()) {
+            all.put(MeetingSpaceField.PASSCODE, spaces.firstPasscode());
+        }
         return spaces.add(all, new Generate(true, false), (space, change) -> {
             Row newest = tables.get(NEWEST, owner);
             if (list(owner).stream().filter(each -> each.isOwnedBy(owner)).count() >= quota()) {

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.GuestAccounts;
@@ -29,8 +28,6 @@ public final class SpaceAccessEditor {
     static final int MAX_ACCESS_METHODS = 8;
 
     static final int MAX_MEMBERS = 200;
-
-    private static final int MIN_NEW_PASSCODE_DIGITS = 8;
 
     private final Cluster cluster;
     private final MeetingSpaceStore spaces;
@@ -79,17 +76,16 @@ public final class SpaceAccessEditor {
     }
 
     /**
-     * Replaces the links and passcodes of a space and of its access methods. A call ID keeps naming its space, so one that
-     * admits guests by itself gets a passcode.
+     * Replaces the links and passcodes of a space and of its access methods.
      *
      * @param also takes the space before and after, and returns further writes for the same change
      */
     public CompletionStage<?> replaceCredentials(String space, BiFunction<MeetingSpace, MeetingSpace, Change> also) {
         return spaces.replaceWithRows(space, (before, change) -> {
-            MeetingSpace after = before.withValues(withNewCredentials(before.values()))
+            MeetingSpace after = before.withValues(spaces.withNewCredentials(before.values()))
                     .withAccessMethods(before.accessMethods().stream()
                             .map(method ->
-                                    new AccessMethod(method.id(), withNewCredentials(method.values()), method.scope()))
+                                    new AccessMethod(method.id(), spaces.withNewCredentials(method.values()), method.scope()))
                             .toList());
             change.add(also.apply(before, after));
             return after;
@@ -99,23 +95,7 @@ public final class SpaceAccessEditor {
     /** Returns whether the passcode has the form of those that {@link #replaceCredentials} generates. */
     public static boolean mayHaveGeneratedPasscode(MeetingSpace space) {
         String passcode = space.get(MeetingSpaceField.PASSCODE);
-        return passcode != null && passcode.matches("[0-9]{" + MIN_NEW_PASSCODE_DIGITS + ",}");
-    }
-
-    private Map<MeetingSpaceField, String> withNewCredentials(Map<MeetingSpaceField, String> before) {
-        Map<MeetingSpaceField, String> values = new HashMap<>(before);
-        values.put(MeetingSpaceField.SECRET, spaces.newSecret());
-        String passcode = before.getOrDefault(MeetingSpaceField.PASSCODE, "");
-        if (!passcode.isEmpty()
-                || (before.containsKey(MeetingSpaceField.CALL_ID)
-                        && new GuestPolicyStore(cluster.tables()).get().admitsByCallId())) {
-            values.put(
-                    MeetingSpaceField.PASSCODE,
-                    random.ints(Math.max(MIN_NEW_PASSCODE_DIGITS, passcode.length()), 0, 10)
-                            .mapToObj(Integer::toString)
-                            .collect(Collectors.joining()));
-        }
-        return values;
+        return passcode != null && passcode.matches("[0-9]{" + MeetingSpaceStore.MIN_REPLACED_PASSCODE_DIGITS + ",}");
     }
 
     private AccessMethod changed(
@@ -123,13 +103,7 @@ public final class SpaceAccessEditor {
         Map<MeetingSpaceField, String> values = new HashMap<>(before.values());
         changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
         values.values().removeIf(String::isEmpty);
-        if (generate.callIdIfMissing()) {
-            values.computeIfAbsent(MeetingSpaceField.CALL_ID, field -> spaces.unusedCallId());
-        }
-        if (generate.newSecret() || !values.containsKey(MeetingSpaceField.SECRET)) {
-            values.put(MeetingSpaceField.SECRET, spaces.newSecret());
-        }
-        return new AccessMethod(before.id(), values, scope == null ? before.scope() : scope);
+        return new AccessMethod(before.id(), spaces.withGenerated(values, changes.keySet(), generate), scope == null ? before.scope() : scope);
     }
 
     private static AccessMethod existing(MeetingSpace space, String id) {
