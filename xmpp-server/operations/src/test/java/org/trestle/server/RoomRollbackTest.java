@@ -89,7 +89,7 @@ final class RoomRollbackTest extends RoomFixture {
             TestConsole.run(commands, "group member add Team erin@trestle.test");
             TestConsole.run(commands, "group room add Team " + ROOM);
             String before = TestConsole.run(commands, "group show Team");
-            assertTrue(before.contains("erin@trestle.test") && before.contains(ROOM + " (owner)"), before);
+            assertTrue(before.contains("erin@trestle.test") && before.contains(ROOM + " (member)"), before);
             TestBackup backup = new TestBackup(tables());
             TestConsole.run(commands, "group del Team");
 

@@ -169,7 +169,7 @@ public final class GroupCommands {
                 CommandDefinition.change(
                         "xmpp group room add",
                         "<group> <room> [--affiliation AFFILIATION]",
-                        "makes the members of a group the owners (default), admins or members of a room; a missing room is created as a private one",
+                        "makes the members of a group the members (default), admins or owners of a room; a missing room is created as a private one",
                         GroupCommands::addRoom),
                 CommandDefinition.change(
                         "xmpp group room del",
@@ -283,9 +283,11 @@ public final class GroupCommands {
     private Confirmation addRoom(ConsoleRequest request) throws ConsoleException {
         Group group = group(request);
         BareJid address = room(request);
-        Affiliation affiliation =
-                Affiliation.valueOf(PageOptions.choice(request, "--affiliation", RoomAffiliation.OWNER)
-                        .name());
+        // A repetition without the option keeps what an operator has granted.
+        Affiliation affiliation = request.has("--affiliation")
+                ? Affiliation.valueOf(PageOptions.choice(request, "--affiliation", RoomAffiliation.MEMBER)
+                        .name())
+                : sync.rooms().roomsOf(group).getOrDefault(address.toString(), Affiliation.MEMBER);
         PersistentRoomImporter rooms = new PersistentRoomImporter(cluster, new SecureRandom());
         Room room = rooms.find(address);
         boolean created = room == null && createRoom(rooms, address, group);
@@ -302,7 +304,10 @@ public final class GroupCommands {
         return synchronize(
                 request,
                 "the members of " + group.qualifiedName() + " are " + affiliation.value() + "s of "
-                        + (created ? "the new private room " : "") + address);
+                        + (created ? "the new private room " : "") + address
+                        + (created && affiliation != Affiliation.OWNER
+                                ? "; name its owner with \"xmpp room affiliate " + address + " <jid> owner\""
+                                : ""));
     }
 
     /** Creates a room with the settings that clients need for OMEMO. Returns false if somebody else was faster. */

@@ -166,9 +166,25 @@ final class GroupsTest extends LdapFixture {
     }
 
     @Test
+    void theMembersOfAGroupCannotOpenOrDestroyItsRoom() throws Exception {
+        group("add Team --roster off");
+        group("member add Team alice@trestle.test");
+        group("room add Team " + ROOM);
+        Wire alice = session("alice");
+        assertContains(join(alice, "alice"), "affiliation='member'");
+        for (String request : List.of("<destroy/>", "<x xmlns='jabber:x:data' type='submit'/>")) {
+            alice.send("<iq type='set' id='own' to='" + ROOM + "'><query xmlns='http://jabber.org/protocol/muc#owner'>"
+                            + request + "</query></iq>")
+                    .until("<forbidden");
+        }
+        assertContains(join(session("carol"), "carol"), "registration-required");
+    }
+
+    @Test
     void theMembersOwnARoomAndLoseItWhenTheyLeave() throws Exception {
         group("add Team --roster off");
         group("member add Team alice@trestle.test bob@trestle.test");
+        group("room add Team " + ROOM + " --affiliation owner");
         group("room add Team " + ROOM);
         Wire alice = session("alice");
         Wire bob = session("bob");
@@ -198,7 +214,7 @@ final class GroupsTest extends LdapFixture {
         Wire alice = session("alice");
         join(alice, "alice");
         group("member add Team bob@trestle.test carol@trestle.test");
-        alice.until("<item affiliation='owner' jid='carol@trestle.test'");
+        alice.until("<item affiliation='member' jid='carol@trestle.test'");
         group("member del Team carol@trestle.test");
         alice.until("<item affiliation='none' jid='carol@trestle.test'");
     }
