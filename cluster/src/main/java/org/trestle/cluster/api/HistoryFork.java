@@ -20,7 +20,7 @@ public record HistoryFork(Cause cause, Branch own, Branch other) {
     /** How the histories came about. */
     public enum Cause {
         RESTORE("machines were restored from snapshots"),
-        TAKEOVERS("two sites have taken over");
+        TAKEOVERS("two sites or recovered nodes have taken over");
 
         private final String description;
 

@@ -40,6 +40,11 @@ public final class ClusterHistory {
         }
     }
 
+    /** Makes new rooms public, so that {@link #readArchives} need not join the room. */
+    public static void publishRooms(NodeProcess node) {
+        node.command("xmpp", "room", "defaults", "set", "--public", "on");
+    }
+
     /** Reads the archives of the users and of the room through each node. */
     public static void readArchives(List<NodeProcess> nodes, List<String> users, HistoryFile history)
             throws InterruptedException {

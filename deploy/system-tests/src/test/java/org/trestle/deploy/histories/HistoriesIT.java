@@ -120,6 +120,7 @@ final class HistoriesIT {
             passwords.put(name + "@" + ProcessCluster.DOMAIN, "password of " + name);
         }
         cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
+        ClusterHistory.publishRooms(cluster.node(1));
         if (faults().contains(Fault.BLACKOUT)) {
             // A blackout ends all sessions, and a temporary room would end with them, including its archive.
             cluster.node(1).command("xmpp", "room", "defaults", "set", "--persistent", "on");

@@ -107,6 +107,7 @@ final class SiteHistoriesIT {
             passwords.put(name + "@" + ProcessCluster.DOMAIN, "password of " + name);
         }
         sites.cluster.addUser(StoredContent.USER, StoredContent.PASSWORD);
+        ClusterHistory.publishRooms(sites.servers().get(0));
         sites.cluster.addUser("rover", "password of rover");
         List<InetSocketAddress> clients = sites.servers().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))

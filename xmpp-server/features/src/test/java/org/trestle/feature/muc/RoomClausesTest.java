@@ -13,6 +13,7 @@ import static org.trestle.server.RoomClients.item;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.muc.store.RoomCreationSettings;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -21,6 +22,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
+import org.trestle.server.TestCluster;
 
 /** Tests the less common clauses of XEP-0045. */
 @Tag("slow")
@@ -102,6 +104,9 @@ final class RoomClausesTest extends RoomFixture {
 
     @Test
     void roomListIsPaged() throws Exception {
+        assertDone(setting("publicroom", "1"));
+        TestCluster.await(RoomCreationSettings.DEFAULTS.set(
+                cluster.node(2).tables, new RoomCreationSettings.Defaults(false, true, false, false, false, true, 20)));
         for (int i = 100; i < 300; i++) {
             dave.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(i + ROOM + "/dave")));
         }
@@ -118,6 +123,7 @@ final class RoomClausesTest extends RoomFixture {
 
     @Test
     void membersOnlyRoomHidesItsSubject() throws Exception {
+        assertDone(setting("publicroom", "1"));
         reads(sends(alice, Message.Type.GROUPCHAT, ROOM, "<subject>merger</subject>"), "merger");
         assertHas("merger", get(alice, INFO));
         assertDone(setting("membersonly", "1"));

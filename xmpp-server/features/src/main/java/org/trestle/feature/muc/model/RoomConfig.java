@@ -41,8 +41,9 @@ public record RoomConfig(
      */
     private static final int MEMBERS_MAY_INVITE = 2;
 
+    /** The initial configuration of a room: temporary and hidden. */
     public static final RoomConfig DEFAULT =
-            new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
+            new RoomConfig("", "", "", false, false, false, false, false, true, false, "", 0, 20);
 
     /** The initial configuration of a meeting room: temporary, hidden and non-anonymous. */
     public static final RoomConfig MEETING =

@@ -119,12 +119,17 @@ final class RoomDiscovery {
             fields.addAll(each.fields(live.address()));
         }
         Room.Subject subject = room.subject();
-        if (subject != null && !config.membersOnly() && config.password().isEmpty()) {
+        if (subject != null && isOpenToAll(config)) {
             Element subjectElement = org.trestle.protocol.stanza.Payload.of(subject.content())
                     .child("subject", org.trestle.protocol.xml.Namespaces.CLIENT);
             fields.add(field("subject", subjectElement == null ? "" : subjectElement.text()));
         }
         return info(name(live), features, DataForm.result(MucElements.NAMESPACE + "#roominfo", fields));
+    }
+
+    /** Returns whether users outside the room may see what happens in it. */
+    private static boolean isOpenToAll(RoomConfig config) {
+        return config.listed() && !config.membersOnly() && config.password().isEmpty();
     }
 
     private static Field field(String name, String value) {
@@ -147,10 +152,8 @@ final class RoomDiscovery {
     static Element occupants(LiveRoom live, RoomRules rules, String session) throws RoomException {
         RoomConfig config = RoomPresenceHandler.room(live).config();
         Element.Builder query = Element.of("query", ITEMS);
-        boolean open =
-                config.listed() && !config.membersOnly() && config.password().isEmpty();
         Occupant requester = live.occupantOf(session);
-        if (open || requester != null) {
+        if (isOpenToAll(config) || requester != null) {
             for (Occupant each : live.primaryOccupants().stream()
                     .filter(live::isVisible)
                     .filter(other -> requester == null

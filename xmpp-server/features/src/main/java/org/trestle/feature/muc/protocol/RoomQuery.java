@@ -148,7 +148,8 @@ public final class RoomQuery {
 
     /**
      * Checks that the requester may read the room's messages. Occupants may. Any other user may only if it could join
-     * the room without a password.
+     * the room without a password, and the room is listed or knows it as a member or a recent sender. A stranger who guesses
+     * the address of a hidden room must join it, which the occupants see.
      */
     public Reader reader() throws RoomException {
         Room existingRoom = existingRoom();
@@ -161,6 +162,10 @@ public final class RoomQuery {
                 !mayJoin || !existingRoom.admits(requester()),
                 Condition.FORBIDDEN,
                 "only users who may join this room may read its history");
+        RoomException.when(
+                inside == null && !existingRoom.config().listed() && !affiliation.atLeast(Affiliation.MEMBER) && !new RoomHistory(store).hasMessageFrom(store.at(room), requester()),
+                Condition.FORBIDDEN,
+                "this room is hidden, so a user from outside cannot read its history; join it first");
         boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
         return new Reader(store.at(room), existingRoom, moderates);
     }

@@ -135,6 +135,13 @@ public final class RoomHistory {
         return entries;
     }
 
+    /** Returns whether one of the stored messages is from this user's account. */
+    public boolean hasMessageFrom(LiveRoom live, Jid user) {
+        return store.history(live).stream()
+                .map(row -> HistoryEntry.decode(row.value()).sender())
+                .anyMatch(sender -> !sender.isEmpty() && Jid.of(sender).bare().equals(user.bare()));
+    }
+
     /** Adds the deletion of these {@linkplain #entries entries} to {@code change}, unless it already evicts them. */
     public void delete(Change.Builder change, List<String> keys) {
         List<String> written = change.build().ops().stream().map(Change.Op::key).toList();

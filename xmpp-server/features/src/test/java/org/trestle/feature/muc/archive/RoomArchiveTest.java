@@ -1,7 +1,9 @@
 package org.trestle.feature.muc.archive;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.server.RoomClients.MUC;
 import static org.trestle.server.RoomClients.ROOM;
 
@@ -9,9 +11,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
@@ -24,6 +30,41 @@ final class RoomArchiveTest extends RoomFixture {
     private static String where(String name, String value) {
         return "<x xmlns='jabber:x:data' type='submit'><field var='" + name + "'><value>" + value
                 + "</value></field></x>";
+    }
+
+    /** Lets dave read without joining. */
+    @BeforeEach
+    void publishRoom() throws Exception {
+        assertDone(setting("publicroom", "1"));
+    }
+
+    @Test
+    void aNewRoomShowsNothingToUsersOutsideIt() throws Exception {
+        String room = "new@" + Jid.of(ROOM).domain();
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(room + "/alice")));
+        reads(alice, "<subject");
+        sends(alice, Message.Type.GROUPCHAT, room, "<subject>salaries</subject>");
+        reads(sends(alice, Message.Type.GROUPCHAT, room, "<body>100</body>"), "<body>100");
+
+        String items = "<query xmlns='http://jabber.org/protocol/disco#items'/>";
+        for (Stanza answer : List.of(
+                last(ask(dave, Iq.Type.GET, Jid.of(room).domain(), items)),
+                last(ask(dave, Iq.Type.GET, room, items)),
+                last(ask(dave, Iq.Type.GET, room, INFO)))) {
+            assertDone(answer);
+            assertFalse(answer.content().xml().matches("(?s).*(new@|salaries).*"), answer.content()::xml);
+        }
+        assertRefused(Condition.FORBIDDEN, archive(dave, room, "").get(0));
+        assertRefused(Condition.FORBIDDEN, last(ask(dave, Iq.Type.GET, room, METADATA)));
+
+        assertDone(last(ask(alice, Iq.Type.SET, room, admin("<item affiliation='member' jid='dave@trestle.test'/>"))));
+        assertTrue(bodies(archive(dave, room, "")).contains("100"));
+        reads(bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(room + "/bob"))), "<subject");
+        assertTrue(bodies(archive(bob, room, "")).contains("100"));
+        reads(sends(bob, Message.Type.GROUPCHAT, room, "<body>200</body>"), "<body>200");
+        reads(bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(room + "/bob"))), "role='none'");
+        assertTrue(bodies(archive(bob, room, "")).contains("200"));
+        assertRefused(Condition.FORBIDDEN, last(archive(carol, room, "")));
     }
 
     /** Sends five messages, one per second, alternating between bob and carol. */

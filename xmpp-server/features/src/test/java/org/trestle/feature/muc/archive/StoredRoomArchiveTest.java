@@ -6,6 +6,7 @@ import static org.trestle.server.RoomClients.ROOM;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.mam.ArchiveFixture;
@@ -53,6 +54,12 @@ final class StoredRoomArchiveTest extends RoomFixture {
 
     private ArchiveIdentifier archiveName() {
         return RoomArchive.nameOf(ROOM, Room.decode(cluster.node(0).tables.get("rooms", ROOM)));
+    }
+
+    /** Lets dave read without joining. */
+    @BeforeEach
+    void publishRoom() throws Exception {
+        assertDone(setting("publicroom", "1"));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.trestle.server.RoomClients.ROOM;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.muc.RoomFixture;
 import org.trestle.protocol.jid.Jid;
@@ -20,6 +21,15 @@ final class RoomModerationTest extends RoomFixture {
     private static String retract(String id, String reason) {
         return "<moderate xmlns='urn:xmpp:message-moderate:1' id='" + id
                 + "'><retract xmlns='urn:xmpp:message-retract:1'/><reason>" + reason + "</reason></moderate>";
+    }
+
+    /** Lets dave read without joining. */
+    @BeforeEach
+    void publishRoom() throws Exception {
+        assertDone(setting("publicroom", "1"));
+        for (Peer occupant : List.of(bob, carol)) {
+            reads(occupant, "code='104'");
+        }
     }
 
     @Test
