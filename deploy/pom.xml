@@ -107,7 +107,7 @@
                   <mapper>
                     <type>perm</type>
                     <prefix>/etc/trestle</prefix>
-                    <filemode>644</filemode>
+                    <filemode>640</filemode>
                   </mapper>
                 </data>
                 <data>

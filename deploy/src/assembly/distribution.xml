@@ -115,7 +115,7 @@
     <file>
       <source>src/dist/conf/trestle.conf</source>
       <outputDirectory>conf</outputDirectory>
-      <fileMode>0644</fileMode>
+      <fileMode>0640</fileMode>
     </file>
     <!-- This copy is only documentation. The node reads its defaults from the jar, so editing the copy has no effect. -->
     <file>

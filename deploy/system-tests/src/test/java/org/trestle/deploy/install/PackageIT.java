@@ -109,6 +109,7 @@ final class PackageIT {
             runInside("systemctl", "start", "trestle"); // The new unit stops the old node.
         }
         runInside("dpkg", "-i", "/trestle.deb");
+        assertEquals("root:trestle 640\n", runInside("stat", "--format", "%U:%G %a", "/etc/trestle/trestle.conf"));
         for (String file : List.of(
                 "man/man1/xmpp.1.gz",
                 "man/man5/trestle.conf.5.gz",
@@ -524,7 +525,7 @@ final class PackageIT {
     /** Starts a node without data, as a new installation does, and replaces it with an edge in one command. */
     private void becomesAnEdge() throws IOException, InterruptedException {
         Files.writeString(machine.resolve("etc/trestle/trestle.conf"), "");
-        runInside("sh", "-c", "chmod a+r /etc/trestle/trestle.conf && mv /var/lib/trestle /var/lib/trestle.used");
+        runInside("sh", "-c", "mv /var/lib/trestle /var/lib/trestle.used");
         runInside("systemctl", "restart", "trestle");
 
         String output = runInside(
@@ -533,7 +534,7 @@ final class PackageIT {
         assertTrue(output.contains(" 127.0.0.1 trestle-edge-"), output);
         assertEquals("active\n", runInside("systemctl", "is-active", "trestle-edge"));
         assertEquals("disabled\n", runInside("systemctl", "show", "--value", "--property", "UnitFileState", "trestle"));
-        assertEquals("root\n", runInside("stat", "--format", "%U", "/etc/trestle/edge.conf"));
+        assertEquals("root:trestle 640\n", runInside("stat", "--format", "%U:%G %a", "/etc/trestle/edge.conf"));
         runInside("sh", "-c", "rm -r /var/lib/trestle && mv /var/lib/trestle.used /var/lib/trestle");
     }
 
