@@ -170,7 +170,7 @@ final class FakeSites implements SiteRecovery {
         former.clear();
         members(false)
                 .forEach(lost ->
-                        former.add(new FormerMember(lost.name(), lost.cluster(), lost.placement(), former.isEmpty())));
+                        former.add(new FormerMember(lost.name(), lost.cluster(), lost.placement(), former.isEmpty(), false)));
         show(members(true));
         return CompletableFuture.completedFuture(null);
     }

@@ -136,6 +136,11 @@ public interface Cluster {
         return new Sites(tables());
     }
 
+    /** Returns whether a takeover or a forced recovery has fenced this node. {@link ClusterStatus#notice} then has the remedy. */
+    default boolean isSuperseded() {
+        return false;
+    }
+
     /** Returns the members from before a takeover that have not rejoined, and may still return with their files. */
     default List<SiteRecovery.FormerMember> formerMembers() {
         return List.of();

@@ -58,8 +58,9 @@ public interface SiteRecovery {
      * A member of a superseded cluster that has not rejoined.
      *
      * @param fenced whether it has confirmed to this node that it will not serve with its old state
+     * @param givenUp whether a forced recovery has declared it lost, so that the cluster neither invites it nor waits for it
      */
-    record FormerMember(String name, NodeAddress address, Placement placement, boolean fenced) {}
+    record FormerMember(String name, NodeAddress address, Placement placement, boolean fenced, boolean givenUp) {}
 
     /** Asks all members for their state, and changes nothing. Fails if a takeover is not allowed now. */
     CompletionStage<TakeoverPlan> planTakeover();

@@ -23,6 +23,7 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.takeover.ActiveSignerException;
 import org.trestle.cluster.takeover.TakeoverNotice;
 import org.trestle.cluster.transport.PeerException;
 
@@ -43,6 +44,9 @@ final class FormerMemberNotifier implements AutoCloseable {
 
     /** A confirmed notice is repeated, because that makes the node retry a failed join. */
     private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(10);
+
+    /** The response of a cluster that has not been superseded; see {@link ActiveSignerException}. */
+    static final byte SIGNER_IS_ACTIVE = 1;
 
     private record Confirmation(byte[] notice, long nanos) {}
 
@@ -90,6 +94,9 @@ final class FormerMemberNotifier implements AutoCloseable {
             return;
         }
         schedule();
+        if (!MembershipMetadataTable.clustered(host.tables())) {
+            return; // This node has left by force, and its cluster may be working without it.
+        }
         ClusterStatus status = host.status();
         Change.Builder updates = Change.of();
         for (FormerMemberRow former : formerMembers) {
@@ -131,6 +138,9 @@ final class FormerMemberNotifier implements AutoCloseable {
      * when there are two sites again.
      */
     private static TakeoverNotice notice(FormerMemberRow former, ClusterStatus status) {
+        if (!former.isInvited()) {
+            return new TakeoverNotice(former.proof(), "", List.of(), false);
+        }
         Set<String> sites = status.servers().stream()
                 .filter(Peer::voting)
                 .map(peer -> peer.placement().site())
@@ -165,6 +175,8 @@ final class FormerMemberNotifier implements AutoCloseable {
                 .whenComplete((answer, failure) -> {
                     if (failure != null && !former.joinsAtOnce() && mayHaveAnotherCa(failure)) {
                         rivals.ask(former);
+                    } else if (failure == null && answer.length > 0 && answer[0] == SIGNER_IS_ACTIVE) {
+                        forgetClusterOf(former);
                     } else if (failure == null) {
                         rivals.forget(former.id());
                         confirmed.put(
@@ -177,6 +189,19 @@ final class FormerMemberNotifier implements AutoCloseable {
                     (failure == null ? CompletableFuture.completedStage(null) : retryDue)
                             .thenRun(() -> inFlight.remove(former.id()));
                 });
+    }
+
+    /** Otherwise this copy would fence the original cluster as soon as one of its members restarts. */
+    private void forgetClusterOf(FormerMemberRow member) {
+        Change.Builder change = Change.of();
+        FormerMemberRow.all(host.tables()).stream()
+                .filter(former -> Arrays.equals(former.proof(), member.proof()))
+                .forEach(former -> former.delete(change));
+        host.tables()
+                .commit(change.build()) // The next response repeats a change that has failed.
+                .thenRun(() -> LOG.warn(
+                        "this cluster was recovered from a copy of a machine that still serves with {}, so it does not fence that cluster",
+                        member.name()));
     }
 
     private static boolean mayHaveAnotherCa(Throwable failure) {

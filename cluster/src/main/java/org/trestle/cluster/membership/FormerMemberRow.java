@@ -11,6 +11,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.StoredInvite;
+import org.trestle.cluster.takeover.Takeover;
 
 /**
  * The new cluster's record of a member of the superseded cluster. It exists until that node has rejoined, or an operator
@@ -18,7 +19,7 @@ import org.trestle.cluster.pki.StoredInvite;
  *
  * @param id the node's ID in the superseded cluster
  * @param caFingerprint identifies the superseded cluster
- * @param proof the signed {@link org.trestle.cluster.takeover.Takeover}
+ * @param proof the signed {@link Takeover}
  * @param token the node's invitation
  * @param joinsAtOnce whether an operator has already decided against the node's history
  */
@@ -56,6 +57,15 @@ record FormerMemberRow(
                                 InviteToken.parse(in.readUTF()),
                                 in.available() > 0 && in.readBoolean())))
                 .toList();
+    }
+
+    boolean isRecovery() {
+        return Takeover.ofStored(proof).isRecovery();
+    }
+
+    /** A recovery gives its machines up, and they may be in other hands by now. They get no invitation unless an operator asks. */
+    boolean isInvited() {
+        return joinsAtOnce || !isRecovery();
     }
 
     /** Returns the record of a node that now belongs to the cluster with this CA, and must leave it. */

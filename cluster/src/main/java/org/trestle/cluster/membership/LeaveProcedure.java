@@ -24,13 +24,18 @@ import org.trestle.base.time.Retry;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLogFactory;
+import org.trestle.cluster.takeover.Takeover;
 
 /**
  * Leaves a cluster. Another member removes this node; then this node discards its log and restarts stand-alone with a
  * copy of the tables. If the node crashes before the others have confirmed the removal, it is still a member. After the
  * confirmation it never uses that identity again.
+ *
+ * <p>A node that leaves without a quorum may be the survivor of a forced recovery, or may only have been cut off. It records
+ * the other members as a {@link TakeoverProcedure} does, but fences them only once an operator makes it a cluster.
  */
 final class LeaveProcedure {
     private static final Logger LOG = LoggerFactory.getLogger(LeaveProcedure.class);
@@ -115,8 +120,8 @@ final class LeaveProcedure {
         }
         boolean skipNotification = expelled || host.others().isEmpty() || lost;
         if (lost) {
-            progress.accept("leaving without notifying the other members: if one of them comes back, run \"xmpp "
-                    + "cluster remove " + host.self() + "\" there");
+            progress.accept("leaving without notifying the other members: \"xmpp cluster initialize\" here replaces their "
+                    + "cluster, and fences them; to keep it instead, run \"xmpp cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
         // If an interrupted attempt to leave is resumed without quorum, reuse the copy of the tables that it saved. A
@@ -144,7 +149,10 @@ final class LeaveProcedure {
                     if (expelled || !skipNotification) {
                         kept.removeAll(RUNNING_CALLS);
                     }
-                    copy.save(host.tables(), kept, host.forkRecords());
+                    List<Row> fences = lost && !status.isClone() && status.peers().size() > 1
+                            ? TakeoverProcedure.supersede(host, Takeover.recoveryFrom(host.name()), false, status.peers())
+                            : List.of();
+                    copy.save(fences, host.tables(), kept, host.forkRecords());
                     journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
                 })
                 .then("leave: hand over", "", () -> skipNotification ? nothing() : transferLeadership(progress))

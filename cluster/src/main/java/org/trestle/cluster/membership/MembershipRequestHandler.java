@@ -78,8 +78,8 @@ public final class MembershipRequestHandler {
 
     /**
      * Returns whether this node accepts connections from non-members. It does while an invitation exists. It also does
-     * while any removal is recorded, because the removed node may still connect to learn that it was removed. In a
-     * cluster with several sites, it always does, because the notice of a takeover comes from a non-member. So does
+     * while any removal is recorded, because the removed node may still connect to learn that it was removed. With
+     * other members or former ones, it always does, because the notice of a takeover comes from a non-member. So does
      * a node with configured peers.
      */
     public boolean expectsNonMembers() {
@@ -87,6 +87,7 @@ public final class MembershipRequestHandler {
         return peers != null
                 || !MembershipMetadataTable.invitations(host.tables()).isEmpty()
                 || !MembershipMetadataTable.removed(host.tables()).isEmpty()
+                || !FormerMemberRow.all(host.tables()).isEmpty()
                 || (guard != null && guard.expectsNotices());
     }
 

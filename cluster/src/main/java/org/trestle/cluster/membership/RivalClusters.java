@@ -64,7 +64,8 @@ public final class RivalClusters {
 
     private static @Nullable Predecessor predecessor(JoinLeaveNodeOperations host) {
         Row row = host.tables().get(MembershipMetadataTable.TABLE, KEY);
-        return row == null
+        // A node that has left by force supersedes nothing until it becomes a cluster.
+        return row == null || !MembershipMetadataTable.clustered(host.tables())
                 ? null
                 : FORMAT.read(
                         row.value(), in -> new Predecessor(VersionedEncoding.bytes(in), VersionedEncoding.bytes(in)));

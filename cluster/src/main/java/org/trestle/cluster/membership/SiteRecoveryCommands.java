@@ -28,6 +28,7 @@ import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.pki.InviteToken;
+import org.trestle.cluster.takeover.ActiveSignerException;
 import org.trestle.cluster.takeover.MemberReport;
 import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.takeover.StaleStateGuard.Supersession;
@@ -196,7 +197,12 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
         if (fork != null && guardedSupersession() == null) {
             return MembershipStepRunner.refuse(fork.describe() + ". To continue, " + HistoryFork.REMEDY + ".");
         }
-        if (host.hasValidLease() && guardedSupersession() == null) {
+        StaleStateGuard guard = host.staleStateGuard();
+        Supersession superseded = guard == null ? null : guard.supersession();
+        if (guard != null && superseded != null && superseded.takeover().isRecovery()) {
+            return MembershipStepRunner.refuse(String.valueOf(guard.notice()));
+        }
+        if (host.hasValidLease() && superseded == null) {
             return MembershipStepRunner.refuse("this node is a member of a working cluster, and knows of no takeover.");
         }
         return MembershipStepRunner.poll(host.timers(), POLL_INTERVAL, StaleStateGuard.NOTICE_DELAY, () -> {
@@ -229,7 +235,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
 
     /** Handles {@link TakeoverNotice#SUBJECT}, and starts to join if the notice says so. */
     public CompletionStage<byte[]> handleNotice(byte[] request) {
-        return guard().thenCompose(guard -> guard.accept(request, rivals::prevailing))
+        return guard().thenCompose(guard -> guard.accept(request, rivals::prevailing, this::isUp))
                 .thenApply(stored -> {
                     if (stored.notice().joinNow() && !joining.get()) {
                         join(step -> LOG.info("joining the new cluster: {}", step))
@@ -241,7 +247,15 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                                 });
                     }
                     return new byte[0];
-                });
+                })
+                .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof ActiveSignerException
+                        ? CompletableFuture.completedFuture(new byte[] {FormerMemberNotifier.SIGNER_IS_ACTIVE})
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private boolean isUp(NodeId member) {
+        Peer peer = MembershipPolicy.find(host.status().peers(), member);
+        return peer != null && peer.up();
     }
 
     private CompletionStage<Void> join(Consumer<String> progress) {
@@ -303,7 +317,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                 .filter(former -> members.stream()
                         .noneMatch(member -> member.voting() && member.cluster().equals(former.address())))
                 .map(former -> new FormerMember(
-                        former.name(), former.address(), former.placement(), notifier.isFenced(former.id())))
+                        former.name(), former.address(), former.placement(), notifier.isFenced(former.id()), former.isRecovery()))
                 .sorted(Comparator.comparing(FormerMember::name))
                 .toList();
     }

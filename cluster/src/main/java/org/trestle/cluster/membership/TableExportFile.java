@@ -52,15 +52,11 @@ final class TableExportFile {
     /**
      * Writes the rows of the named tables to the export file.
      *
+     * @param metadata rows of the new cluster's {@link MembershipMetadataTable}
      * @param head the position from which the node will number stored records (bulk data) after leaving. It is the only
      *     row of {@link LatestStoreWritePosition#TABLE} that is exported, because the other rows apply only to the old
      *     cluster
      */
-    void save(Tables tables, Iterable<String> names, @Nullable LatestStoreWritePosition head) throws IOException {
-        save(List.of(), tables, names, head);
-    }
-
-    /** Also writes {@code metadata}, which are rows of the new cluster's {@link MembershipMetadataTable}. */
     void save(List<Row> metadata, Tables tables, Iterable<String> names, @Nullable LatestStoreWritePosition head)
             throws IOException {
         DurableFiles.write(

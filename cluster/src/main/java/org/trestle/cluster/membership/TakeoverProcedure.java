@@ -88,6 +88,21 @@ final class TakeoverProcedure {
     private void export(String site, boolean isChoice, List<Peer> members) throws IOException {
         DurableFiles.deleteTree(directories.left);
         DurableFiles.deleteTree(directories.next);
+        List<Row> rows = new ArrayList<>(supersede(host, site, isChoice, members));
+        for (String key : List.of(
+                MembershipMetadataTable.CLUSTERED, MembershipMetadataTable.TRUST, ClusterRow.PREFERRED_SITE.key())) {
+            Row row = host.tables().get(MembershipMetadataTable.TABLE, key);
+            if (row != null) {
+                rows.add(row);
+            }
+        }
+        new TableExportFile(host.data()).save(rows, host.tables(), host.tableNames(), host.forkRecords());
+    }
+
+    /** Creates this node's identity in the new cluster, and returns the rows with which that cluster fences the old one. Blocks. */
+    static List<Row> supersede(JoinLeaveNodeOperations host, String site, boolean isChoice, List<Peer> members)
+            throws IOException {
+        ClusterDataDirectorySwitcher directories = new ClusterDataDirectorySwitcher(host.data());
         ClusterDataDirectorySwitcher.bootstrap(directories.next, host.timers().now(), host.random());
         NodeIdentity old = NodeIdentity.load(directories.current);
         String successor = caFingerprint(NodeIdentity.load(directories.next));
@@ -110,18 +125,13 @@ final class TakeoverProcedure {
                         proof,
                         InviteToken.create(successor, host.random()),
                         isChoice);
-                rows.add(former.invitationRow());
+                if (former.isInvited()) {
+                    rows.add(former.invitationRow());
+                }
                 rows.add(former.row());
             }
         }
-        for (String key : List.of(
-                MembershipMetadataTable.CLUSTERED, MembershipMetadataTable.TRUST, ClusterRow.PREFERRED_SITE.key())) {
-            Row row = host.tables().get(MembershipMetadataTable.TABLE, key);
-            if (row != null) {
-                rows.add(row);
-            }
-        }
-        new TableExportFile(host.data()).save(rows, host.tables(), host.tableNames(), host.forkRecords());
+        return rows;
     }
 
     private static String caFingerprint(NodeIdentity identity) {

@@ -64,6 +64,7 @@ import org.trestle.cluster.membership.MembershipRecovery;
 import org.trestle.cluster.membership.SiteRecoveryCommands;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.state.NodeEpochs;
+import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
@@ -345,6 +346,12 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
     @Override
     public StateFingerprint fingerprint() {
         return components.state().fingerprint();
+    }
+
+    @Override
+    public boolean isSuperseded() {
+        StaleStateGuard guard = host.staleStateGuard();
+        return guard != null && guard.supersession() != null;
     }
 
     @Override

@@ -293,12 +293,13 @@ final class LocalClusterMember {
         try {
             storedLevel = MemberListFile.level(directories.current);
             identity = new RenewableIdentity(NodeIdentity.load(directories.current));
-            addressBook = new AddressBook(
-                    identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
+            List<AdmissionProtocol.Member> listed = MemberListFile.read(directories.current);
+            addressBook = new AddressBook(identity.node(), components.state(), components.tables(), listed);
             guard = new StaleStateGuard(
                     identity,
                     components.settings().placement(),
                     directories.current,
+                    startMode == ReplicatedLogFactory.Start.RESUME && listed.size() > 1,
                     components.timers(),
                     components.files());
             if (startMode == ReplicatedLogFactory.Start.JOIN) {

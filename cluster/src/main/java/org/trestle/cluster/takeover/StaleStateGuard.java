@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,12 +43,12 @@ import org.trestle.cluster.transport.TransportIdentity;
  * <ul>
  * <li>The member has received a {@link TakeoverNotice}. This is permanent.
  * <li>A takeover is in progress in its site.
- * <li>Its cluster has several sites, it has just started or has been out of service for long, and the
- *     {@link TakeoverEvidence} does not yet allow it to go on.
+ * <li>It has just started or has been out of service for long, and the {@link TakeoverEvidence} does not yet allow it to
+ *     go on. Without several sites, it waits only as long as a notice needs to arrive.
  * </ul>
  *
- * <p>The guard only ever withholds messages, which Raft tolerates. It does no periodic work while the member serves, or
- * in a cluster without sites. Thread-safe.
+ * <p>The guard only ever withholds messages, which Raft tolerates. It does no periodic work while the member serves.
+ * Thread-safe.
  */
 public final class StaleStateGuard implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StaleStateGuard.class);
@@ -89,6 +90,10 @@ public final class StaleStateGuard implements AutoCloseable {
     private volatile @Nullable Supersession supersession;
     private volatile Map<NodeId, Placement> placements;
     private volatile boolean severalSites;
+
+    /** Whether the node has been a member together with others, one of which may have been recovered by force. */
+    private volatile boolean hasPeers;
+
     private volatile boolean diverged;
     private volatile boolean serving;
     private volatile boolean closed;
@@ -104,11 +109,13 @@ public final class StaleStateGuard implements AutoCloseable {
     /**
      * Reads what the member has stored in {@code directory}. Blocks.
      *
+     * @param hasPeers whether the node resumes its membership in a cluster with other members
      * @param files the serial executor for file I/O
      */
     public StaleStateGuard(
-            TransportIdentity identity, Placement placement, Path directory, Timers timers, Executor files)
+            TransportIdentity identity, Placement placement, Path directory, boolean hasPeers, Timers timers, Executor files)
             throws IOException {
+        this.hasPeers = hasPeers;
         this.identity = identity;
         this.placement = placement;
         this.directory = directory;
@@ -153,7 +160,7 @@ public final class StaleStateGuard implements AutoCloseable {
     public boolean blocksRaft() {
         return supersession != null
                 || pending.get() != null
-                || (severalSites && !serving && timers.nanos() - allowedUntilNanos >= 0);
+                || ((severalSites || hasPeers) && !serving && timers.nanos() - allowedUntilNanos >= 0);
     }
 
     /**
@@ -166,6 +173,7 @@ public final class StaleStateGuard implements AutoCloseable {
             vouchesUntilNanos = timers.nanos() + SHORT_OUTAGE.minus(sinceQuorum).toNanos();
             allowedUntilNanos = vouchesUntilNanos;
         }
+        hasPeers = hasPeers || (serving && members().size() > 1);
         serving = now;
         needsConfirmation = false;
         unlikelySinceNanos = null;
@@ -224,7 +232,7 @@ public final class StaleStateGuard implements AutoCloseable {
 
     /** Returns whether other nodes could supersede this one, so that it must accept connections that bring a notice. */
     public boolean expectsNotices() {
-        return severalSites || diverged || supersession != null;
+        return members().size() > 1 || severalSites || diverged || supersession != null;
     }
 
     public boolean hasSeveralSites() {
@@ -262,6 +270,12 @@ public final class StaleStateGuard implements AutoCloseable {
                     + superseded.takeover().at() + ", so this node's state is superseded and it refuses connections. "
                     + "It rejoins as soon as that node can reach it.";
         }
+        if (superseded != null && superseded.takeover().isRecovery()) {
+            String survivor = superseded.takeover().recoveredNode();
+            return "the cluster was recovered from node " + survivor + " at " + superseded.takeover().at()
+                    + ", so this node's state is superseded and it refuses connections. To rejoin, run \"xmpp cluster invite\" on "
+                    + survivor + ", and the printed command here.";
+        }
         if (superseded != null) {
             return "site " + superseded.takeover().site() + " took over at "
                     + superseded.takeover().at() + ", so this node's state is superseded and it refuses connections. "
@@ -288,21 +302,23 @@ public final class StaleStateGuard implements AutoCloseable {
 
     /** Handles {@link TakeoverNotice#SUBJECT}. Completes when the notice is on disk. */
     public CompletionStage<Supersession> accept(byte[] request) {
-        return accept(request, notice -> null);
+        return accept(request, notice -> null, member -> false);
     }
 
     /**
      * Like {@link #accept(byte[])}, but also accepts a notice from outside this node's cluster.
      *
      * @param rival returns the verified takeover of such a notice, and null for any other
+     * @param isUp whether this node hears a member; see {@link ActiveSignerException}
      */
-    public CompletionStage<Supersession> accept(byte[] request, Function<TakeoverNotice, @Nullable Takeover> rival) {
+    public CompletionStage<Supersession> accept(
+            byte[] request, Function<TakeoverNotice, @Nullable Takeover> rival, Predicate<NodeId> isUp) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
                         TakeoverNotice notice = TakeoverNotice.decode(request);
                         Takeover ofRival = rival.apply(notice);
-                        return store(notice, ofRival == null ? verify(notice) : ofRival);
+                        return store(notice, ofRival == null ? verify(notice, isUp) : ofRival);
                     } catch (IOException refused) {
                         throw new CompletionException(refused);
                     }
@@ -310,7 +326,7 @@ public final class StaleStateGuard implements AutoCloseable {
                 files);
     }
 
-    private Takeover verify(TakeoverNotice notice) throws IOException {
+    private Takeover verify(TakeoverNotice notice, Predicate<NodeId> isUp) throws IOException {
         SignedStatement statement = SignedStatement.verify(notice.proof(), identity.authorities());
         if (members().stream().noneMatch(member -> member.id().equals(statement.signer()))) {
             throw new IOException("node " + statement.signer() + " is not a member of this node's cluster");
@@ -318,6 +334,9 @@ public final class StaleStateGuard implements AutoCloseable {
         Takeover takeover = Takeover.of(statement);
         if (takeover.isChoice() && !takeover.discarded().contains(identity.node())) {
             throw new IOException("the notice is meant for another node");
+        }
+        if (takeover.isRecovery() && serving && isUp.test(statement.signer())) {
+            throw new ActiveSignerException(statement.signer());
         }
         return takeover;
     }
@@ -435,7 +454,7 @@ public final class StaleStateGuard implements AutoCloseable {
     }
 
     private boolean needsPolling() {
-        return !closed && log != null && !serving && supersession == null && (severalSites || pending.get() != null);
+        return !closed && log != null && !serving && supersession == null && (severalSites || hasPeers || pending.get() != null);
     }
 
     private void startPolling() {
@@ -452,6 +471,7 @@ public final class StaleStateGuard implements AutoCloseable {
         if (awaited == null && allowedUntilNanos - timers.nanos() > SHORT_OUTAGE.toNanos() / 2) {
             return CompletableFuture.completedFuture(null);
         }
+        long startedNanos = timers.nanos();
         // A member that serves settles the question, so do not wait until the requests to silent members time out.
         return survey(report -> {
                     if (report.serving() && !report.superseded()) {
@@ -462,7 +482,7 @@ public final class StaleStateGuard implements AutoCloseable {
                     if (awaited != null && isAbandoned(awaited, reports.get(awaited.by()))) {
                         pending.compareAndSet(awaited, null);
                     }
-                    evaluate(reports);
+                    evaluate(reports, startedNanos);
                 });
     }
 
@@ -473,11 +493,14 @@ public final class StaleStateGuard implements AutoCloseable {
                         : !takeover.by().equals(ofSurvivor.takeoverBy()));
     }
 
-    private void evaluate(Map<NodeId, MemberReport> reports) {
+    private void evaluate(Map<NodeId, MemberReport> reports, long askedNanos) {
         List<LogStatus.Member> members = members();
         TakeoverEvidence evidence = TakeoverEvidence.of(placement, members.size() - 1, reports.values());
+        if (evidence == TakeoverEvidence.UNKNOWN && !severalSites) {
+            evidence = TakeoverEvidence.UNLIKELY; // A silent member is usually down, and the others must serve without it.
+        }
         Long since = unlikelySinceNanos;
-        long unlikelySince = since == null ? timers.nanos() : since;
+        long unlikelySince = since != null ? since : severalSites ? timers.nanos() : askedNanos;
         unlikelySinceNanos = evidence == TakeoverEvidence.UNLIKELY ? Long.valueOf(unlikelySince) : null;
         if (evidence == TakeoverEvidence.RULED_OUT
                 || (evidence == TakeoverEvidence.UNLIKELY

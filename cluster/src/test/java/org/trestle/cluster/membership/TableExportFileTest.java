@@ -42,7 +42,7 @@ final class TableExportFileTest {
             Arrays.fill(value, (byte) size);
             put(before, BIG, "user@trestle.test/" + before.rows(BIG).size(), value);
         }
-        new TableExportFile(data).save(before, List.of(BIG, SMALL), null);
+        new TableExportFile(data).save(List.of(), before, List.of(BIG, SMALL), null);
 
         LocalTables after = new LocalTables();
         new TableExportFile(data).restore(after).toCompletableFuture().join();
@@ -58,7 +58,7 @@ final class TableExportFileTest {
 
     @Test
     void emptyExportIsRestored() throws Exception {
-        new TableExportFile(data).save(new LocalTables(new LocalNode()), List.of(), null);
+        new TableExportFile(data).save(List.of(), new LocalTables(new LocalNode()), List.of(), null);
         LocalTables after = new LocalTables(new LocalNode());
         new TableExportFile(data).restore(after).toCompletableFuture().join();
         assertEquals(0, after.names().size());

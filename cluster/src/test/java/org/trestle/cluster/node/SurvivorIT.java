@@ -8,13 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.SiteRecovery.FormerMember;
+import org.trestle.cluster.membership.MembershipMetadataTable;
+import org.trestle.testing.Directories;
 
 /** A node that has lost its cluster keeps everything on its disk when it leaves, even right after a restart. */
 @Tag("slow")
@@ -63,6 +68,66 @@ final class SurvivorIT {
         assertTrue(three.serving());
         assertFalse(three.status().clustered());
         assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
+    }
+
+    @Test
+    void theLostMachinesOfARecoveryNeverServeAgainAndRejoinOnlyWithAnInvitation() throws Exception {
+        restartThreeAlone(() -> {});
+        LoopbackCluster.await(three.evacuate(true, progress -> {}));
+        LoopbackCluster.await(three.initialize(progress -> {}));
+        LoopbackCluster.put(three, "users", "dave");
+        assertEquals(List.of(), MembershipMetadataTable.invitations(three.tables()));
+
+        AtomicBoolean served = new AtomicBoolean();
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        for (ClusterNode lost : List.of(one, two)) {
+            lost.onServing(serves -> served.compareAndSet(false, serves));
+        }
+        nodes.until(() -> three.formerMembers().stream().filter(FormerMember::fenced).count() == 2
+                ? ""
+                : three.formerMembers().toString());
+        assertFalse(served.get());
+        LoopbackCluster.await(one.close());
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        assertTrue(one.isSuperseded());
+        assertTrue(String.valueOf(one.status().notice()).startsWith("the cluster was recovered from node n3"));
+
+        LoopbackCluster.join(one, three, false);
+        nodes.until(() -> three.formerMembers().size() == 1 ? "" : three.formerMembers().toString());
+        assertEquals("dave", LoopbackCluster.text(one, "users", "dave"));
+        assertTrue(two.isSuperseded() && Files.exists(data.resolve("n1/cluster.superseded/log")));
+    }
+
+    @Test
+    void aNodeThatHasOnlyLeftFencesItsClusterOnceItBecomesOneItself() throws Exception {
+        restartThreeAlone(() -> {});
+        LoopbackCluster.await(three.evacuate(true, progress -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        nodes.until(() -> one.serving() && two.serving() ? "" : one.status().toString());
+        assertFalse(one.isSuperseded() || two.isSuperseded());
+
+        LoopbackCluster.await(three.initialize(progress -> {}));
+        nodes.until(() -> one.isSuperseded() && two.isSuperseded() && !one.serving() && !two.serving()
+                ? ""
+                : one.status().toString());
+    }
+
+    @Test
+    void theRecoveredCopyOfAWorkingMachineFencesNothing() throws Exception {
+        restartThreeAlone(() -> Directories.copy(data.resolve("n3"), data.resolve("copy")));
+        LoopbackCluster.await(three.close());
+        ClusterNode copy = nodes.open(nodes.settings(data.resolve("copy"), 4));
+        LoopbackCluster.await(copy.evacuate(true, progress -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        nodes.agree(one, two, three);
+
+        LoopbackCluster.await(copy.initialize(progress -> {}));
+        nodes.until(() -> copy.formerMembers().isEmpty() ? "" : copy.formerMembers().toString());
+        assertFalse(one.isSuperseded() || two.isSuperseded() || three.isSuperseded());
     }
 
     @Test

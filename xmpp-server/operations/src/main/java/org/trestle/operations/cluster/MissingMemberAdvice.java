@@ -134,7 +134,7 @@ public record MissingMemberAdvice(String reason, String cause, String remedy) {
         ClusterIdentity own = status.identity();
         return (own == null ? "" : "this is cluster " + ClusterReport.describe(own) + "; ")
                 + "compare the age that \"xmpp cluster status\" shows on " + host
-                + ". If the nodes of the younger cluster have started without their data volumes, "
+                + ". If the younger cluster was recovered or restored from this one, it has the current data, so stop this node. If its nodes have started without their data volumes, "
                 + "stop them, and mount the volumes. If a disk is really lost, join its node to the cluster that has the data, with the command that \"xmpp cluster invite\" prints there";
     }
 

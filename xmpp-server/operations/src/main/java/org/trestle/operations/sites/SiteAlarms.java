@@ -37,7 +37,10 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
         }
         List<FormerMember> former = recovery.formerMembers();
         if (!former.isEmpty()) {
-            return List.of(notRejoined(former));
+            return List.of(
+                    former.stream().allMatch(FormerMember::givenUp)
+                            ? givenUp(former, status.clustered())
+                            : notRejoined(former));
         }
         if (!cluster.serving() || status.voters() == 1) {
             return List.of();
@@ -83,6 +86,28 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
                 "error",
                 "if site " + site.label() + " fails, " + effect,
                 remedy + ACCEPT);
+    }
+
+    private static Alarm givenUp(List<FormerMember> former, boolean isRecovered) {
+        String states = former.stream()
+                .map(member -> member.name()
+                        + (!isRecovered ? "" : member.fenced() ? " (has returned, and is fenced)" : " (not reached)"))
+                .collect(Collectors.joining(", "));
+        return isRecovered
+                ? new Alarm(
+                        SITE_NOT_REJOINED,
+                        "nodes",
+                        "connectFailure",
+                        "after a forced recovery, these former members still have the old cluster's data: " + states,
+                        "this cluster fences each one that it reaches; join it again with \"xmpp cluster invite\", or erase "
+                                + "its disk and run \"site forget <name>\"")
+                : new Alarm(
+                        SITE_NOT_REJOINED,
+                        "nodes",
+                        "connectFailure",
+                        "this node has left its cluster without a quorum, and these members may serve without it: " + states,
+                        "if they are lost, run \"xmpp cluster initialize\", which fences them when they return; to leave "
+                                + "their cluster working, join it again or run \"site forget <name>\"");
     }
 
     private static Alarm notRejoined(List<FormerMember> former) {

@@ -25,7 +25,7 @@ public final class SiteCapability {
             .alarm(
                     SiteAlarms.SITE_NOT_REJOINED,
                     Layer.CLUSTER,
-                    "A site has taken over, and members of the superseded cluster have not rejoined.")
+                    "After a takeover or a forced recovery, members of the superseded cluster have not rejoined.")
             .alarm(
                     WitnessAlarms.WITNESS_LOG_FULL,
                     Layer.CLUSTER,

@@ -101,7 +101,7 @@ public final class SiteCommands implements Subsystem {
                 CommandDefinition.change(
                         "site forget",
                         "<name>",
-                        "after a takeover, stops waiting for a node or site that is permanently lost",
+                        "after a takeover or a forced recovery, stops waiting for a node or site that is permanently lost",
                         SiteCommands::forget));
     }
 

@@ -107,7 +107,12 @@ record SiteReport(
         if (fork != null && fork.other().names().contains(member.name())) {
             return "has taken over too, and belongs to another cluster";
         }
-        return member.fenced() ? "fenced" : "not reached, so it does not know of the takeover";
+        if (!status.clustered()) {
+            return "not fenced, because this node is in no cluster";
+        }
+        return member.fenced()
+                ? "fenced"
+                : "not reached, so it does not know of the " + (member.givenUp() ? "recovery" : "takeover");
     }
 
     private String text() {

@@ -63,7 +63,7 @@ public final class LostUploads {
     /** Returns whether a node that had files before a takeover may still rejoin. */
     public boolean awaitsFormerMembers() {
         return contents.cluster.formerMembers().stream()
-                .anyMatch(former -> !former.placement().witness());
+                .anyMatch(former -> !former.placement().witness() && !former.givenUp());
     }
 
     /** Reads a whole file. Returns why no intact copy can be read now, or null if one can. Blocks. */

@@ -79,6 +79,11 @@ public final class ClusterAlarms implements AlarmTracker.Source {
             alarms.add(quorumLost("it is a clone", CloneNotices.remedy(status)));
             return alarms;
         }
+        if (cluster.isSuperseded() && status.notice() != null) {
+            // Advice about the missing members would assume that this node has the current data.
+            alarms.add(quorumLost("a newer cluster has superseded its own", status.notice()));
+            return alarms;
+        }
         if (status.role() == NodeRole.NO_QUORUM && status.fork() != null) {
             alarms.add(quorumLost("other members have another history", HistoryFork.REMEDY));
         } else if (status.role() == NodeRole.NO_QUORUM
