@@ -345,7 +345,7 @@ final class AccessModelTest extends RunningNodeFixture {
     }
 
     private Wire logIn(String name) throws IOException {
-        Wire wire = Wire.authenticated(new InetSocketAddress("127.0.0.1", port), DOMAIN, name, "");
+        Wire wire = new Wire(new InetSocketAddress("127.0.0.1", port)).authenticate(name, "top-secret");
         wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
                 .until("</jid>");
         change(

@@ -50,7 +50,7 @@ final class ApiV1SpacesTest {
     private MeetingSpaceAndCallStores services;
     private TestAdminAccounts accounts;
     private TestHttpServer server;
-    private String credentials = "admin:secret";
+    private String credentials = "admin:top-secret";
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
@@ -286,7 +286,7 @@ final class ApiV1SpacesTest {
 
         node.settings().domain("example.com");
         node.accounts()
-                .add("alice@example.com", "secret", false)
+                .add("alice@example.com", "top-secret", false)
                 .toCompletableFuture()
                 .join();
         String member = create(space + "/coSpaceUsers", "userJid=Alice%40example.com&canDestroy=false");
@@ -300,9 +300,9 @@ final class ApiV1SpacesTest {
         assertEquals("404 coSpaceUserDoesNotExist", failure(send("GET", member, "")));
 
         accounts.operator("auditor", Operator.Role.AUDIT);
-        credentials = "auditor:secret";
+        credentials = "auditor:top-secret";
         assertEquals("1 0", read(space + "/accessMethods", "concat(/*/@total, ' ', count(//passcode|//secret))"));
-        credentials = "admin:secret";
+        credentials = "admin:top-secret";
         succeed("DELETE", method, "");
         assertEquals("404 accessMethodDoesNotExist", failure(send("GET", method, "")));
         create(SPACES, "callId=2001");
@@ -313,9 +313,9 @@ final class ApiV1SpacesTest {
         String space = create(SPACES, "name=Board&passcode=hidden1&secret=hidden-secret");
         accounts.operator("auditor", Operator.Role.AUDIT);
         accounts.operator("script", Operator.Role.API);
-        credentials = "script:secret";
+        credentials = "script:top-secret";
         assertEquals("hidden1", read(space, "//passcode"));
-        credentials = "auditor:secret";
+        credentials = "auditor:top-secret";
         for (String target : List.of(SPACES, space)) {
             String body = succeed("GET", target, "").body();
             assertTrue(body.contains("Board") && !body.contains("hidden"), body);
@@ -400,7 +400,7 @@ final class ApiV1SpacesTest {
         assertTrue(
                 anonymous.headers().firstValue("www-authenticate").orElseThrow().startsWith("Basic "));
         assertEquals("401 invalidOperation", failure(server.get(SPACES, "Authorization", "Bearer token")));
-        credentials = "alice:secret";
+        credentials = "alice:top-secret";
         assertEquals("403 invalidOperation", failure(send("GET", SPACES, "")));
         credentials = "admin:wrong";
         assertEquals("401 invalidOperation", failure(send("GET", SPACES, "")));

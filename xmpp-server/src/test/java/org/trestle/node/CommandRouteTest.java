@@ -136,7 +136,7 @@ final class CommandRouteTest {
         assertEquals(401, server.post("/api/v2/xmpp/disable", "").statusCode());
         assertEquals(
                 403,
-                server.get("/api/v2/xmpp/status", "Authorization", TestAdminAccounts.basic("alice:secret"))
+                server.get("/api/v2/xmpp/status", "Authorization", TestAdminAccounts.basic("alice:top-secret"))
                         .statusCode());
         assertTrue(node.state().enabled());
     }
@@ -144,7 +144,7 @@ final class CommandRouteTest {
     @Test
     void anAuditorSeesNoSecretsAndChangesNothing() throws Exception {
         adminAccounts.operator("eyes", Operator.Role.AUDIT);
-        String[] eyes = {"Authorization", TestAdminAccounts.basic("eyes:secret")};
+        String[] eyes = {"Authorization", TestAdminAccounts.basic("eyes:top-secret")};
         assertEquals(200, server.get("/api/v2/xmpp/callbridge/list", eyes).statusCode());
         assertRefused(403, "secrets", server.get("/api/v2/xmpp/callbridge/list?show-secrets", eyes));
         assertEquals(

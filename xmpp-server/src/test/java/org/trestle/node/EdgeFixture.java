@@ -50,7 +50,7 @@ final class EdgeFixture implements AutoCloseable {
         run("dns add forwardzone . " + address + ":19053");
         run("xmpp domain example.com");
         run("xmpp user add alice@example.com --password-file secret");
-        run("xmpp user add root@example.com --admin --password-file secret");
+        run("xmpp user add root@example.com --admin --password-file top-secret");
     }
 
     String address() {

@@ -126,7 +126,7 @@ final class HostileWebClientsTest {
             assertEquals("503", status(server.sendRaw(large)));
             assertEquals(
                     200,
-                    server.post("/api/login", "user=admin&password=secret").statusCode(),
+                    server.post("/api/login", "user=admin&password=top-secret").statusCode(),
                     "small bodies are not charged");
         }
         server.awaitContents(taken -> taken == 0);
@@ -141,7 +141,7 @@ final class HostileWebClientsTest {
 
     @Test
     void crossSitePostsRunNothing() throws Exception {
-        HttpResponse<String> login = server.post("/api/login", "user=admin&password=secret");
+        HttpResponse<String> login = server.post("/api/login", "user=admin&password=top-secret");
         String cookie = login.headers().firstValue("set-cookie").orElseThrow().split(";")[0];
         assertEquals(403, server.post(COMMAND, "", "Cookie", cookie).statusCode());
         assertEquals(

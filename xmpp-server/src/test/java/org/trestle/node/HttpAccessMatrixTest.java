@@ -62,7 +62,7 @@ final class HttpAccessMatrixTest extends RunningNodeFixture {
         run("trestle user add colleague admin");
         run("callbridge add cb1");
         node.accounts()
-                .addGuest(GUEST, "secret", Instant.now().plus(Duration.ofDays(1)))
+                .addGuest(GUEST, "top-secret", Instant.now().plus(Duration.ofDays(1)))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
         OTHER_PATHS.forEach(path -> methodsByPath.put(path, Set.of("GET")));
@@ -193,7 +193,7 @@ final class HttpAccessMatrixTest extends RunningNodeFixture {
 
     private String logIn() throws Exception {
         HttpRouteResponse response =
-                send("POST", "/api/login", "{\"user\":\"" + ADMIN + "\",\"password\":\"secret\"}", new String[] {
+                send("POST", "/api/login", "{\"user\":\"" + ADMIN + "\",\"password\":\"top-secret\"}", new String[] {
                     "Content-Type", "application/json", "X-Trestle", "1"
                 });
         return response.headers().stream()

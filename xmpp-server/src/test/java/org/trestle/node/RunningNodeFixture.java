@@ -30,7 +30,7 @@ import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Terminal;
 
-/** A complete node in this process, with its commands and its HTTP routes. Every password is {@code secret}. */
+/** A complete node in this process, with its commands and its HTTP routes. Every password is {@code top-secret}. */
 abstract class RunningNodeFixture {
     Node node;
     private int requests;
@@ -112,7 +112,7 @@ abstract class RunningNodeFixture {
     }
 
     static String[] basic(String name) {
-        return new String[] {"Authorization", TestAdminAccounts.basic(name + ":secret"), "X-Trestle", "1"};
+        return new String[] {"Authorization", TestAdminAccounts.basic(name + ":top-secret"), "X-Trestle", "1"};
     }
 
     HttpRouteResponse send(String method, String path, String... headers) throws Exception {
@@ -162,7 +162,7 @@ abstract class RunningNodeFixture {
 
             @Override
             public String secret(String prompt) {
-                return "secret";
+                return "top-secret";
             }
         });
         assertFalse(output.toString().contains("FAILURE"), output::toString);

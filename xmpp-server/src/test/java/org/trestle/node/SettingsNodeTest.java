@@ -8,12 +8,18 @@ import static org.trestle.node.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.Change;
 
 /** The parts of the settings file's protection that need the doctor, the HTTP API, rooms or the cluster's CA. */
 @Tag("slow")
@@ -25,7 +31,7 @@ final class SettingsNodeTest extends RunningNodeFixture {
         node = startNode(place);
         run("domain example.com");
         run("enable");
-        run("trestle user add weak admin");
+        run("trestle user add root admin");
     }
 
     @AfterEach
@@ -39,7 +45,51 @@ final class SettingsNodeTest extends RunningNodeFixture {
 
     private void post(String path, String form) throws Exception {
         assertEquals(
-                200, send("POST", path, form, withForm(basic("weak"))).status().code());
+                200, send("POST", path, form, withForm(basic("root"))).status().code());
+    }
+
+    /** Stores an administrating operator as an earlier release did, with any password. */
+    private void storeOperator(String name, String password) throws Exception {
+        try (KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 1)) {
+            byte[] row = new VersionedEncoding(1).write(out -> {
+                out.writeByte(0);
+                derivation.derive(password).encode(out);
+            });
+            node.cluster()
+                    .tables()
+                    .commit(Change.of().put("operators", name, row).build())
+                    .toCompletableFuture()
+                    .get(60, TimeUnit.SECONDS);
+        }
+    }
+
+    @Test
+    void aFileMayKeepAWeakPasswordButNotGiveOne() throws Exception {
+        storeOperator("lazy", "x");
+        operator.save("weak", "x\n");
+        operator.save("weak.conf", "operators.lazy { role = admin, password.file = weak }");
+        assertEquals(0, operator.attempt(node.commands(), "settings apply weak.conf").exit());
+
+        for (String entry : List.of(
+                "operators.root { role = admin, password.file = weak }",
+                "accounts.\"eve@example.com\" { admin = true, password.file = weak }")) {
+            operator.save("weak.conf", entry);
+            assertContains(
+                    "would open the administration",
+                    operator.attempt(node.commands(), "settings apply weak.conf").text());
+        }
+        assertFalse(node.accounts().exists("eve@example.com"));
+    }
+
+    @Test
+    void onlyACallIdThatSomebodyHasChosenAdmitsWithoutAPasscode() throws Exception {
+        apply("spaces { plain {}, open.passcode = null, chosen.call-id = 2000 }", "");
+        assertContains("\"hasPasscode\":true", run("trestle space show plain --json"));
+        assertContains("\"hasPasscode\":false", run("trestle space show open --json"));
+        assertContains("\"hasPasscode\":false", run("trestle space show chosen --json"));
+
+        apply("spaces.plain.passcode.file = secret", "");
+        assertContains(SettingsOperator.SECRET, run("trestle space show plain"));
     }
 
     private String doctor() throws IOException {
@@ -52,13 +102,14 @@ final class SettingsNodeTest extends RunningNodeFixture {
 
     @Test
     void theDoctorNamesGuessableSecretsUntilTheFileHasReplacedThem() throws Exception {
-        post("/api/v2/user/add", "name=ops&value=admin&password=%23+Ansible+managed");
+        storeOperator("ops", "# Ansible managed");
+        storeOperator("lazy", "secret");
         post("/api/v2/xmpp/callbridge/add-secret", "name=cb1&secret=%7B%7B+bridge+%7D%7D");
         run("trestle space add pin --passcode 4711");
         run("trestle call webhook set https://localhost/conference/events --new-secret");
         String report = doctor();
         assertContains("anybody can guess them: call-bridges.cb1.secret, operators.ops.password\n", report);
-        assertContains("weak: operators.weak.password\n", report);
+        assertContains("weak: operators.lazy.password\n", report);
         assertFalse(report.contains("Ansible"), report);
         assertTimeoutPreemptively(Duration.ofMinutes(1), () -> {
             String alarms;
@@ -67,7 +118,7 @@ final class SettingsNodeTest extends RunningNodeFixture {
             } while (!alarms.matches("(?s).*secretGuessable.*cb1.secret, operators.ops.password.*"));
         });
         apply(
-                "call-bridges.cb1.secret.file = secret, operators { ops.password.file = secret, weak.password.file = secret }",
+                "call-bridges.cb1.secret.file = secret, operators { ops.password.file = secret, lazy.password.file = secret }",
                 "");
         assertFalse(doctor().contains("these secrets"));
     }

@@ -51,7 +51,7 @@ final class SftpAreaTest {
     }
 
     private SftpClient sftp(String name) throws IOException {
-        ClientSession session = console.logIn(name, "secret");
+        ClientSession session = console.logIn(name, "top-secret");
         return SftpClientFactory.instance().createSftpClient(session);
     }
 

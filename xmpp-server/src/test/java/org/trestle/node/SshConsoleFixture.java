@@ -162,7 +162,7 @@ final class SshConsoleFixture implements AutoCloseable {
     Answer type(String name, String line, InputStream in) throws IOException {
         ClientSession session = sessions.get(name);
         if (session == null) {
-            session = logIn(name, "secret");
+            session = logIn(name, "top-secret");
             sessions.put(name, session);
         }
         ByteArrayOutputStream out = new ByteArrayOutputStream();

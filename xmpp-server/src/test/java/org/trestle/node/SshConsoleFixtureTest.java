@@ -50,7 +50,7 @@ final class SshConsoleFixtureTest {
         assertFalse(console.isOpen());
         console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("the port opens for the first account", console::isOpen);
-        ClientSession session = console.logIn("ops", "secret");
+        ClientSession session = console.logIn("ops", "top-secret");
         console.adminAccounts.operators.del("ops").toCompletableFuture().get(60, TimeUnit.SECONDS);
         SshConsoleFixture.until("the port closes after the last account is deleted", () -> !console.isOpen());
         SshConsoleFixture.until("the session of the deleted account is closed", session::isClosed);
@@ -62,7 +62,7 @@ final class SshConsoleFixtureTest {
         console.adminAccounts.operator("ops", Role.ADMIN);
         console.adminAccounts.operator("pages", Role.ADMIN);
         console.access.setGranted("pages", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
-        IOException refused = assertThrows(IOException.class, () -> console.logIn("pages", "secret"));
+        IOException refused = assertThrows(IOException.class, () -> console.logIn("pages", "top-secret"));
         assertTrue(refused.getMessage().contains("user ssh enable pages"), refused.getMessage());
         console.access.setGranted("ops", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         SshConsoleFixture.until("closed", () -> !console.isOpen());
@@ -105,7 +105,7 @@ final class SshConsoleFixtureTest {
     void wrongPasswordsAreLoggedAndCounted() throws Exception {
         console.adminAccounts.operator("ops", Role.ADMIN);
         assertThrows(IOException.class, () -> console.logIn("ops", "wrong"));
-        assertThrows(IOException.class, () -> console.logIn("admin@example.com", "secret"));
+        assertThrows(IOException.class, () -> console.logIn("admin@example.com", "top-secret"));
         assertEquals(
                 List.of("127.0.0.1 ops wrong-password", "127.0.0.1 admin@example.com no-account"),
                 console.adminAccounts.journal);
@@ -113,7 +113,7 @@ final class SshConsoleFixtureTest {
             String guess = "wrong" + i;
             assertThrows(IOException.class, () -> console.logIn("ops", guess));
         }
-        IOException enough = assertThrows(IOException.class, () -> console.logIn("ops", "secret"));
+        IOException enough = assertThrows(IOException.class, () -> console.logIn("ops", "top-secret"));
         assertTrue(enough.getMessage().contains("too many logins have failed"), enough.getMessage());
     }
 
@@ -148,7 +148,7 @@ final class SshConsoleFixtureTest {
     @Test
     void nothingIsForwarded() throws Exception {
         console.adminAccounts.operator("ops", Role.ADMIN);
-        try (ClientSession session = console.logIn("ops", "secret")) {
+        try (ClientSession session = console.logIn("ops", "top-secret")) {
             SshdSocketAddress here = new SshdSocketAddress("127.0.0.1", console.port);
             ChannelDirectTcpip tunnel = session.createDirectTcpipChannel(null, here);
             assertThrows(IOException.class, () -> tunnel.open().verify(SshConsoleFixture.TIMEOUT));
@@ -175,7 +175,7 @@ final class SshConsoleFixtureTest {
             for (int i = 0; i < 12; i++) {
                 idle.add(unauthenticated());
             }
-            try (ClientSession session = console.logIn("ops", "secret")) {
+            try (ClientSession session = console.logIn("ops", "top-secret")) {
                 assertTrue(session.isAuthenticated());
             }
         } finally {
@@ -189,10 +189,10 @@ final class SshConsoleFixtureTest {
     void idleShellsOfAnotherAccountDoNotLockOutAdministrator() throws Exception {
         console.adminAccounts.operator("ops", Role.ADMIN);
         console.adminAccounts.operator("eyes", Role.AUDIT);
-        ClientSession earlier = console.logIn("ops", "secret");
+        ClientSession earlier = console.logIn("ops", "top-secret");
         List<ClientSession> idle = new ArrayList<>();
         for (int i = 0; i < 13; i++) {
-            idle.add(console.logIn("eyes", "secret"));
+            idle.add(console.logIn("eyes", "top-secret"));
             for (int shells = 0; shells < 8; shells++) {
                 idle.get(i).createShellChannel().open().verify(SshConsoleFixture.TIMEOUT);
             }
@@ -211,7 +211,7 @@ final class SshConsoleFixtureTest {
                 .keys("eyes", List.of(PublicKeyEntry.toString(pair.getPublic())))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
-        ClientSession earlier = console.logIn("ops", "secret");
+        ClientSession earlier = console.logIn("ops", "top-secret");
         for (int i = 0; i < 64; i++) {
             ClientSession idle = console.connect("eyes");
             idle.addPublicKeyIdentity(pair);

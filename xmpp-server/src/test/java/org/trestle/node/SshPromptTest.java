@@ -40,7 +40,7 @@ final class SshPromptTest {
             return Confirmation.of("at last");
         }));
         console.adminAccounts.operator("ops", Role.ADMIN);
-        ops = new SshPromptClient(console.logIn("ops", "secret"), console.name);
+        ops = new SshPromptClient(console.logIn("ops", "top-secret"), console.name);
     }
 
     @AfterEach
@@ -90,7 +90,7 @@ final class SshPromptTest {
     @Test
     void programsHaveNoPrompt() throws Exception {
         console.adminAccounts.operator("script", Role.API);
-        try (ClientSession session = console.logIn("script", "secret")) {
+        try (ClientSession session = console.logIn("script", "top-secret")) {
             assertTrue(new SshPromptClient(session).until("xmpp status").contains("is an API account"));
         }
     }

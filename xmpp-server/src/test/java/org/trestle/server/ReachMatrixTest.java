@@ -312,7 +312,7 @@ final class ReachMatrixTest {
         await(node.callBridges
                 .gateways()
                 .update("irc", gateway -> gateway.with(List.of(GatewayPrivilege.values()), true)));
-        await(node.accounts.admin(TARGET, true));
+        await(StoredAdministrators.grantRole(node.tables, TARGET));
     }
 
     private Sender client(String name, String domain) throws IOException {

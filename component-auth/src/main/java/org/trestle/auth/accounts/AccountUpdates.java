@@ -66,6 +66,10 @@ final class AccountUpdates {
                                 + " /devices issues; \"xmpp oidc unlink " + row.key() + "\" makes it a local account");
             }
             boolean admin = AccountRow.decode(row).admin();
+            String weakness = admin ? SecretStrength.refusal(row.key(), password) : null;
+            if (weakness != null) {
+                return failed(weakness);
+            }
             List<ScramKeys> earlier = replacedPasswords.withCurrent(row.key(), keys(row));
             return ReplicatedAccountStore.keys(derivation, password, earlier).thenCompose(keys -> {
                 Change.Builder change = revocation.apply(row.key());
@@ -83,12 +87,27 @@ final class AccountUpdates {
             if (admin && GuestAccounts.contains(tables, row.key())) {
                 return failed(GuestAccounts.refusal(row.key()));
             }
+            if (admin && !AccountRow.decode(row).admin()) {
+                return promote(row);
+            }
             Change.Builder change = Change.of();
             if (!admin && AccountRow.decode(row).admin()) {
                 revocations.end(change, row.key(), GrantSource.ADMIN_ROLE);
             }
             return replace(row, new AccountRow(admin, keys(row)), change);
         });
+    }
+
+    /** Only the hash of the password is known, so it is tested with the guesses of the doctor. */
+    private CompletionStage<Void> promote(Row row) {
+        ScramKeys keys = keys(row);
+        CompletionStage<Boolean> isGuessed = keys.all().isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : ReplicatedAccountStore.explainBusy(derivation.matchesAny(keys, SecretStrength.guesses(row.key())));
+        return isGuessed.thenCompose(guessed -> guessed
+                ? failed("the password of " + row.key() + " would open the administration, but it is easy to guess; "
+                        + "first replace it with \"xmpp user passwd " + row.key() + "\"")
+                : replace(row, new AccountRow(true, keys)));
     }
 
     CompletionStage<Void> expireAt(String jid, Instant expiry) {

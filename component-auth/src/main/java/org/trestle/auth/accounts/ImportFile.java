@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,22 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
             throw nothingImported("the file has a heading but no users");
         }
         return new ImportFile(columns, entries, errors);
+    }
+
+    /** Returns this file with the entries for which {@code objection} gives a reason among its invalid lines. */
+    ImportFile refusing(Function<Entry, @Nullable String> objection) {
+        List<Entry> accepted = new ArrayList<>();
+        List<LineError> errors = new ArrayList<>(invalidLines);
+        for (Entry entry : entries) {
+            String reason = objection.apply(entry);
+            if (reason == null) {
+                accepted.add(entry);
+            } else {
+                errors.add(new LineError(entry.line(), reason));
+            }
+        }
+        errors.sort(Comparator.comparingInt(LineError::line));
+        return new ImportFile(columns, accepted, errors);
     }
 
     private static AccountException nothingImported(String reason) {

@@ -40,13 +40,13 @@ public final class OperatorAccountStore implements Credentials {
         this.derivation = derivation;
     }
 
-    /** Adds an account. Fails if the name is taken, or if the name or the password is invalid. */
+    /** Adds an account. Fails if the name is taken, if the name is invalid, or if the password is invalid or weak. */
     public CompletionStage<Operator> add(String name, Operator.Role role, String password) {
         return named(name, key -> {
             if (tables.get(TABLE, key) != null) {
                 return alreadyExists(key);
             }
-            return ReplicatedAccountStore.keys(derivation, password)
+            return strongKeys(key, password)
                     .thenCompose(keys -> tables.commit(Change.of()
                             .put(TABLE, key, encode(role, keys), Change.ABSENT)
                             .put(SshAccessStore.TABLE, key, SshAccessStore.NO_KEYS)
@@ -61,10 +61,17 @@ public final class OperatorAccountStore implements Credentials {
     public CompletionStage<Void> passwd(String name, String password) {
         return withExistingRow(
                 name,
-                row -> ReplicatedAccountStore.keys(derivation, password)
+                row -> strongKeys(row.key(), password)
                         .thenCompose(keys -> written(Change.of()
                                 .put(TABLE, row.key(), encode(decode(row).role(), keys), row.version())
                                 .build())));
+    }
+
+    private CompletionStage<ScramKeys> strongKeys(String name, String password) {
+        String weakness = SecretStrength.refusal(name, password);
+        return weakness == null
+                ? ReplicatedAccountStore.keys(derivation, password)
+                : ReplicatedAccountStore.failed(weakness);
     }
 
     public CompletionStage<Void> setRole(String name, Operator.Role role) {

@@ -129,6 +129,10 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         if (exists(key)) {
             return failed(ErrorCategory.CONFLICT, existsAlready(key));
         }
+        String weakness = admin ? SecretStrength.refusal(key, password) : null;
+        if (weakness != null) {
+            return failed(weakness);
+        }
         return derived(prepared)
                 .thenCompose(keys -> prepareAddition(key)
                         .thenCompose(leftovers ->
@@ -371,8 +375,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     public CompletionStage<ImportReport> importAll(
             byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
         try {
-            return new AccountImport(
-                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
+            return new AccountImport(tables, deletedNames, derivation, read(file, passwords), passwords, shouldContinue)
                     .run();
         } catch (AccountException invalidFile) {
             return CompletableFuture.failedFuture(invalidFile);
@@ -401,7 +404,14 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException {
-        return ImportFile.read(file, domains).preview(jid -> tables.get(TABLE, jid) != null, passwords);
+        return read(file, passwords).preview(jid -> tables.get(TABLE, jid) != null, passwords);
+    }
+
+    private ImportFile read(byte[] file, boolean passwords) throws AccountException {
+        return ImportFile.read(file, domains)
+                .refusing(entry -> passwords && hasAdminRole(entry.jid())
+                        ? SecretStrength.refusal(entry.jid(), entry.password())
+                        : null);
     }
 
     @Override
@@ -436,7 +446,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         }
     }
 
-    private static CompletionStage<ScramKeys> explainBusy(CompletionStage<ScramKeys> derived) {
+    static <T> CompletionStage<T> explainBusy(CompletionStage<T> derived) {
         return derived.exceptionallyCompose(
                 failure -> FailureCauses.cause(failure) instanceof RejectedExecutionException
                         ? failed(ErrorCategory.BUSY, "this node is busy with other passwords; try again in a moment")

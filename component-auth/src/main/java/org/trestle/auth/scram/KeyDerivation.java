@@ -5,6 +5,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +85,11 @@ public class KeyDerivation implements AutoCloseable {
     /** Checks in constant time whether the keys were derived from any form of this password. */
     public CompletionStage<Boolean> matches(ScramKeys keys, String password) {
         return submit(() -> matchesNow(keys, password));
+    }
+
+    /** Checks whether the keys were derived from any of these passwords. */
+    public CompletionStage<Boolean> matchesAny(ScramKeys keys, Collection<String> passwords) {
+        return submit(() -> passwords.stream().anyMatch(password -> matchesNow(keys, password)));
     }
 
     /** Derives keys with the salts and iteration counts of {@code model} from a password that SASLprep does not change. */

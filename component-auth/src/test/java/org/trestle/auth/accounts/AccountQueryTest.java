@@ -33,7 +33,7 @@ final class AccountQueryTest {
     }
 
     private void add(String jid, boolean admin) {
-        accounts.add(jid, "secret", admin).toCompletableFuture().join();
+        accounts.add(jid, "top-secret", admin).toCompletableFuture().join();
     }
 
     private String find(String search, Kind kind, int offset, int limit) {

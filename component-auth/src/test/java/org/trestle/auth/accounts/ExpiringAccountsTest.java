@@ -180,14 +180,14 @@ final class ExpiringAccountsTest {
 
     @Test
     void aDisabledAccountCannotLogInUntilItIsEnabled() throws Exception {
-        got(accounts.add("alice@trestle.test", "one", true));
+        got(accounts.add("alice@trestle.test", "password one", true));
         assertTrue(accounts.isAdmin("alice@trestle.test"));
         got(accounts.enable("alice@trestle.test", true));
         got(accounts.enable("alice@trestle.test", false));
         assertNull(accounts.keys("alice@trestle.test"));
         assertFalse(accounts.isAdmin("alice@trestle.test"));
         assertTrue(accounts.listWithGuests().get(0).status().disabled());
-        got(accounts.passwd("alice@trestle.test", "two"));
+        got(accounts.passwd("alice@trestle.test", "password two"));
         assertNull(accounts.keys("alice@trestle.test"), "a new password does not enable the account");
         got(accounts.enable("alice@trestle.test", true));
         assertNotNull(accounts.keys("alice@trestle.test"));

@@ -44,7 +44,7 @@ final class OperatorAccountStoreTest {
     @Test
     void addsAndDeletesAccounts() throws Exception {
         for (Operator.Role role : Operator.Role.values()) {
-            got(operators.add("Of-" + role.label(), role, "secret"));
+            got(operators.add("Of-" + role.label(), role, "top-secret"));
         }
         assertEquals(
                 List.of(
@@ -60,29 +60,29 @@ final class OperatorAccountStoreTest {
 
     @Test
     void aPasswordChangeKeepsTheRole() throws Exception {
-        got(operators.add("ops", Operator.Role.AUDIT, "secret"));
-        got(operators.passwd("ops", "other"));
+        got(operators.add("ops", Operator.Role.AUDIT, "top-secret"));
+        got(operators.passwd("ops", "another one"));
         assertEquals(new Operator("ops", Operator.Role.AUDIT), operators.find("ops"));
-        assertTrue(got(derivation.matches(Objects.requireNonNull(operators.keys("ops")), "other")));
-        assertTrue(!got(derivation.matches(Objects.requireNonNull(operators.keys("ops")), "secret")));
+        assertTrue(got(derivation.matches(Objects.requireNonNull(operators.keys("ops")), "another one")));
+        assertTrue(!got(derivation.matches(Objects.requireNonNull(operators.keys("ops")), "top-secret")));
     }
 
     @Test
     void failuresAreExplained() throws Exception {
-        got(operators.add("ops", Operator.Role.API, "secret"));
-        assertFails(ErrorCategory.CONFLICT, "user passwd ops", operators.add("OPS", Operator.Role.ADMIN, "secret"));
-        assertFails(ErrorCategory.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "secret"));
-        assertFails(ErrorCategory.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "secret"));
-        assertFails(ErrorCategory.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "secret"));
+        got(operators.add("ops", Operator.Role.API, "top-secret"));
+        assertFails(ErrorCategory.CONFLICT, "user passwd ops", operators.add("OPS", Operator.Role.ADMIN, "top-secret"));
+        assertFails(ErrorCategory.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "top-secret"));
+        assertFails(ErrorCategory.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "top-secret"));
+        assertFails(ErrorCategory.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "top-secret"));
         assertFails(ErrorCategory.INVALID, "the password is empty", operators.add("a", Operator.Role.ADMIN, ""));
-        assertFails(ErrorCategory.MISSING, "user list", operators.passwd("nobody", "secret"));
+        assertFails(ErrorCategory.MISSING, "user list", operators.passwd("nobody", "top-secret"));
         assertFails(ErrorCategory.MISSING, "user list", operators.del("nobody"));
         assertNull(operators.find("a@b"));
     }
 
     @Test
     void aRowOfANewerVersionPermitsNoLogin() throws Exception {
-        got(operators.add("ops", Operator.Role.API, "secret"));
+        got(operators.add("ops", Operator.Role.API, "top-secret"));
         byte[] row = Objects.requireNonNull(tables.get(OperatorAccountStore.TABLE, "ops"))
                 .value()
                 .clone();

@@ -62,7 +62,7 @@ final class ReplicatedAccountStoreTest {
     @Test
     void addsListsAndDeletes() throws Exception {
         assertEquals(new Account("alice@trestle.test", false), got(accounts.add("Alice@trestle.test", "one", false)));
-        got(accounts.add("admin@trestle.test", "two", true));
+        got(accounts.add("admin@trestle.test", "password two", true));
         assertTrue(accounts.exists("alice@trestle.test"));
         assertEquals(
                 List.of(new Account("admin@trestle.test", true), new Account("alice@trestle.test", false)),
@@ -137,14 +137,14 @@ final class ReplicatedAccountStoreTest {
 
     @Test
     void aNewPasswordReplacesTheOldOneAndKeepsTheRole() throws Exception {
-        got(accounts.add("admin@trestle.test", "one", true));
-        got(accounts.passwd("admin@trestle.test", "two"));
-        assertTrue(fits("admin@trestle.test", "two"));
-        assertFalse(fits("admin@trestle.test", "one"));
+        got(accounts.add("admin@trestle.test", "password one", true));
+        got(accounts.passwd("admin@trestle.test", "password two"));
+        assertTrue(fits("admin@trestle.test", "password two"));
+        assertFalse(fits("admin@trestle.test", "password one"));
         assertTrue(accounts.list().get(0).admin());
         got(accounts.admin("admin@trestle.test", false));
         assertFalse(accounts.list().get(0).admin());
-        assertTrue(fits("admin@trestle.test", "two"), "the role changes nothing else");
+        assertTrue(fits("admin@trestle.test", "password two"), "the role changes nothing else");
     }
 
     /**
@@ -227,7 +227,7 @@ final class ReplicatedAccountStoreTest {
 
     @Test
     void importsTheGoodLinesAndNamesTheBadOnes() throws Exception {
-        got(accounts.add("old@x", "before", true));
+        got(accounts.add("old@x", "long before", true));
         String file = "\ufeffJID,Password\r\n"
                 + "alice@x,one\r\n"
                 + "\r\n"
@@ -238,7 +238,7 @@ final class ReplicatedAccountStoreTest {
                 + "eve@x,\r\n"
                 + "ALICE@x,again\r\n"
                 + "\"open@x,one\r\n"
-                + "old@x,after\r\n";
+                + "old@x,long after\r\n";
         ImportReport report = imported(file);
         assertEquals(2, report.added());
         assertEquals(1, report.unchanged());
@@ -252,12 +252,12 @@ final class ReplicatedAccountStoreTest {
                 report.errors().get(0).toString());
         assertTrue(fits("alice@x", "one"));
         assertTrue(fits("bob@x", "with,comma and \"quote\""));
-        assertTrue(fits("old@x", "before"), "an import only adds accounts");
+        assertTrue(fits("old@x", "long before"), "an import only adds accounts");
         assertEquals(
                 1,
-                got(accounts.importAll("old@x,after".getBytes(StandardCharsets.UTF_8), true, soFar -> true))
+                got(accounts.importAll("old@x,long after".getBytes(StandardCharsets.UTF_8), true, soFar -> true))
                         .updated());
-        assertTrue(fits("old@x", "after"));
+        assertTrue(fits("old@x", "long after"));
         assertTrue(accounts.list().stream().anyMatch(account -> account.equals(new Account("old@x", true))));
         assertFalse(report.toString().contains("comma and"), "no password in a report");
     }

@@ -46,7 +46,7 @@ final class ImportedKeysTest extends MechanismsHarness {
                 mechanisms.offer("trestle.test", TLS, "nobody@trestle.test").mechanisms());
         assertEquals(all, mechanisms.offer("other.test", TLS).mechanisms());
         success(scram("SCRAM-SHA-1-PLUS", "user", "pencil", TLS, END_POINT));
-        assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "pen", TLS, null)));
+        assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "fountain pen", TLS, null)));
         assertEquals(
                 Set.of(ScramHash.SHA_1),
                 new ReplicatedAccountStore(tables, derivation, InstantSource.system()).hashes("trestle.test", null));
@@ -71,8 +71,8 @@ final class ImportedKeysTest extends MechanismsHarness {
         create(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
         accounts.admin(USER, true).toCompletableFuture().get(60, TimeUnit.SECONDS);
         success(scram("SCRAM-SHA-1", "user", "pencil", TLS, null));
-        accounts.passwd(USER, "pen").toCompletableFuture().get(60, TimeUnit.SECONDS);
-        success(scram("SCRAM-SHA-256", "user", "pen", TLS, null));
+        accounts.passwd(USER, "fountain pen").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        success(scram("SCRAM-SHA-256", "user", "fountain pen", TLS, null));
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "pencil", TLS, null)));
     }
 

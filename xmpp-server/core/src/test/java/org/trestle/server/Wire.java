@@ -70,7 +70,7 @@ public final class Wire implements AutoCloseable {
     /** Authenticates with an account of the given domain. */
     public static Wire authenticated(InetSocketAddress address, String domain, String account, String feature)
             throws IOException {
-        return new Wire(address).authenticate(domain, account, feature);
+        return new Wire(address).authenticate(domain, account, "secret", feature);
     }
 
     private static String header(String domain) {
@@ -85,13 +85,17 @@ public final class Wire implements AutoCloseable {
 
     /** Authenticates at example.com and restarts the stream. */
     public Wire authenticate(String name) throws IOException {
-        return authenticate("example.com", name, "");
+        return authenticate(name, "secret");
     }
 
-    private Wire authenticate(String domain, String name, String feature) throws IOException {
+    public Wire authenticate(String name, String password) throws IOException {
+        return authenticate("example.com", name, password, "");
+    }
+
+    private Wire authenticate(String domain, String name, String password, String feature) throws IOException {
         String open = "<?xml version='1.0'?>" + header(domain);
         send(open).until("</stream:features>");
-        send(auth(name)).until("<success[^>]*>");
+        send(auth(name, password)).until("<success[^>]*>");
         send(open).until(feature + ".*</stream:features>");
         return this;
     }
@@ -105,7 +109,11 @@ public final class Wire implements AutoCloseable {
 
     /** Returns the SASL PLAIN element for an account. */
     public static String auth(String account) {
-        byte[] plain = ("\0" + account + "\0secret").getBytes(StandardCharsets.UTF_8);
+        return auth(account, "secret");
+    }
+
+    private static String auth(String account, String password) {
+        byte[] plain = ("\0" + account + "\0" + password).getBytes(StandardCharsets.UTF_8);
         return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
                 + Base64.getEncoder().encodeToString(plain) + "</auth>";
     }

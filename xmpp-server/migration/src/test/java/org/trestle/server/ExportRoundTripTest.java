@@ -133,7 +133,7 @@ final class ExportRoundTripTest {
         Map<String, Peer> clients = new LinkedHashMap<>();
         for (String user : USERS) {
             // SASLprep changes the second password, so it has two sets of keys.
-            await(accounts.add(jid(user), any(List.of("secret", "ﬁve ²")), random.nextBoolean()));
+            await(accounts.add(jid(user), any(List.of("top-secret", "ﬁve ² apples")), random.nextBoolean()));
             clients.put(user, source.node.client(user, "desk"));
         }
         for (String user : USERS) {
@@ -165,7 +165,7 @@ final class ExportRoundTripTest {
         for (Peer client : clients.values()) {
             client.closeStream();
         }
-        await(accounts.add(jid("resting"), "secret", random.nextBoolean()));
+        await(accounts.add(jid("resting"), "top-secret", random.nextBoolean()));
         Peer resting = source.node.client("resting", "desk");
         fillAccount("resting", resting);
         resting.closeStream();

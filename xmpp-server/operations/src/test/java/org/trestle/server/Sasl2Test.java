@@ -282,15 +282,13 @@ final class Sasl2Test extends WebServers {
 
     @Test
     void anAdministratorsTokenCannotSetAPasswordThatOpensTheConsole() throws Exception {
-        cluster.node(0)
-                .accounts
-                .admin("alice@trestle.test", true)
+        StoredAdministrators.grantRole(cluster.node(0).tables, "alice@trestle.test")
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         Wire byToken = connect(0).send(token(scram(connect(0), AGENT + REQUEST_TOKEN), AGENT + BIND));
         byToken.until(SUCCESS);
         String change =
-                "<iq type='set' id='q'><query xmlns='jabber:iq:register'><username>alice</username><password>new</password></query></iq>";
+                "<iq type='set' id='q'><query xmlns='jabber:iq:register'><username>alice</username><password>a new password</password></query></iq>";
         String edit =
                 "<iq type='set' id='q' to='trestle.test'><command xmlns='http://jabber.org/protocol/commands' node='http://jabber.org/protocol/admin#edit-admin'/></iq>";
         String answer = "<iq[^>]* id='q'[^>]*?(/>|>.*?</iq>)";

@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.SecretStrength;
 import org.trestle.base.budget.GuessLimiter;
 import org.trestle.base.budget.LimitedRate;
 import org.trestle.base.budget.Priority;
@@ -54,6 +55,7 @@ public final class InvitationRedeemer {
         INVALID_NAME("this user name is not allowed"),
         NAME_TAKEN("this name is taken"),
         INVALID_PASSWORD("this password is empty, too long or has characters that are not allowed"),
+        WEAK_PASSWORD("this password is too easy to guess for an administrator; choose at least 8 characters that are no common password"),
         NOT_AVAILABLE("this server cannot set this password; ask its operator"),
         BUSY("the server did not confirm the change; try again, and log in if the link no longer works");
 
@@ -112,6 +114,9 @@ public final class InvitationRedeemer {
             }
             String jid = account(stored.invitation(), username);
             requireValid(password);
+            if (accounts.hasAdminRole(jid) && SecretStrength.refusal(jid, password) != null) {
+                throw new RefusedException(Refusal.WEAK_PASSWORD);
+            }
             CompletionStage<?> written = stored.invitation().kind() == Invitation.Kind.RESET
                     ? accounts.passwd(
                             jid,

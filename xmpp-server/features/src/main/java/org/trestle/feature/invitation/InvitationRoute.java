@@ -103,7 +103,7 @@ final class InvitationRoute implements JsonRoute {
         HttpResponseStatus status = switch (refusal) {
             case INVALID_LINK -> HttpResponseStatus.NOT_FOUND;
             case TOO_OFTEN -> HttpResponseStatus.TOO_MANY_REQUESTS;
-            case WRONG_NAME, INVALID_NAME, INVALID_PASSWORD -> HttpResponseStatus.BAD_REQUEST;
+            case WRONG_NAME, INVALID_NAME, INVALID_PASSWORD, WEAK_PASSWORD -> HttpResponseStatus.BAD_REQUEST;
             case NAME_TAKEN, NOT_AVAILABLE -> HttpResponseStatus.CONFLICT;
             case BUSY -> HttpResponseStatus.SERVICE_UNAVAILABLE;
         };

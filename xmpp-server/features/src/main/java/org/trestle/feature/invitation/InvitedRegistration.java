@@ -78,7 +78,7 @@ final class InvitedRegistration implements RegistrationTokens {
         Condition condition = switch (refusal) {
             case INVALID_LINK -> Condition.ITEM_NOT_FOUND;
             case TOO_OFTEN, BUSY -> Condition.RESOURCE_CONSTRAINT;
-            case WRONG_NAME, INVALID_NAME, INVALID_PASSWORD -> Condition.NOT_ACCEPTABLE;
+            case WRONG_NAME, INVALID_NAME, INVALID_PASSWORD, WEAK_PASSWORD -> Condition.NOT_ACCEPTABLE;
             case NAME_TAKEN -> Condition.CONFLICT;
             case NOT_AVAILABLE -> Condition.NOT_ALLOWED;
         };

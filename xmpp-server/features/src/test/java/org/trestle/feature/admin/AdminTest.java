@@ -52,7 +52,7 @@ final class AdminTest {
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
-        await(cluster.node(0).accounts.add(jid("root"), "one", true));
+        await(cluster.node(0).accounts.add(jid("root"), "top-secret", true));
         await(cluster.node(0).accounts.add(jid("bob"), "one", false));
         adminPeer = cluster.node(0).client("root", "r");
         admin = new IqRequester(adminPeer);
@@ -439,7 +439,7 @@ final class AdminTest {
     @Test
     void aGrantedCallBridgeCannotChangeAnAdministratorEvenADisabledOne() throws Exception {
         await(cluster.node(0).callBridges.grant("cb1", true));
-        await(accounts(0).add(jid("former"), "one", true));
+        await(accounts(0).add(jid("former"), "top-secret", true));
         await(accounts(0).enable(jid("former"), false));
         IqRequester bridge = new IqRequester(cluster.node(0).component("cb1"));
         for (String target : List.of(jid("root"), jid("ROOT"), jid("former"))) {
@@ -454,6 +454,6 @@ final class AdminTest {
         }
         assertTrue(accounts(0).exists(jid("bob")), "a refused command changes no account");
         done(bridge, "change-user-password", Map.of("accountjid", List.of(jid("bob")), "password", List.of("two")));
-        done(admin, "change-user-password", Map.of("accountjid", List.of(jid("former")), "password", List.of("two")));
+        done(admin, "change-user-password", Map.of("accountjid", List.of(jid("former")), "password", List.of("password two")));
     }
 }

@@ -49,6 +49,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.server.RealServers;
 import org.trestle.server.ServerInternals;
+import org.trestle.server.StoredAdministrators;
 import org.trestle.server.TestCluster;
 import org.trestle.server.Wire;
 
@@ -101,7 +102,7 @@ final class RevocationTest extends RealServers {
     @ParameterizedTest
     @EnumSource
     void everythingThatWasDerivedFromTheLoginEnds(Revocation revocation) throws Exception {
-        done(accounts.admin(ALICE, true)); // Only an administrator's link creates an account.
+        done(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE)); // Only an administrator's link creates an account.
         cluster.settle();
         Wire sleeping = password(0, "phone", REQUEST_TOKEN + BIND2);
         String success = sleeping.until(SUCCESS).group();
@@ -131,7 +132,10 @@ final class RevocationTest extends RealServers {
         assertEquals(List.of(PHONE), devices().stream().map(Device::name).toList());
         assertEquals(Set.of(PHONE), pushDevices());
 
+        // An administrator could not get the weak password with which the clients log in again.
+        done(StoredAdministrators.setRole(cluster.node(0).tables, ALICE, false));
         revocation.apply(accounts, PHONE);
+        done(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE));
 
         String reason = revocation == Revocation.DELETION ? "account was removed" : "device was logged out";
         moved.until("<stream:error>");
@@ -348,8 +352,8 @@ final class RevocationTest extends RealServers {
         Wire desk = Wire.client(clients(1), "alice", "desk");
         Revocation.DEVICE_LOGOUT.apply(accounts, PHONE);
         Revocation.importPassword(accounts, "secret")
-                .thenCompose(done -> accounts.admin(ALICE, true))
-                .thenCompose(done -> accounts.passwdKeepingSessions(ALICE, "new"))
+                .thenCompose(done -> StoredAdministrators.grantRole(cluster.node(0).tables, ALICE))
+                .thenCompose(done -> accounts.passwdKeepingSessions(ALICE, "a new password"))
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         cluster.settle();

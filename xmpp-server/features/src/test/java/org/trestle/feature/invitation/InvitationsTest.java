@@ -20,6 +20,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.feature.ldap.LdapFixture;
 import org.trestle.feature.register.RegisterFeature;
 import org.trestle.server.RealServers;
+import org.trestle.server.StoredAdministrators;
 import org.trestle.server.Wire;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
@@ -34,7 +35,8 @@ final class InvitationsTest extends RealServers {
     void addAccounts() throws Exception {
         cluster.withReplication();
         accounts = cluster.node(0).accounts;
-        await(accounts.add(ADMIN, "secret", true));
+        await(accounts.add(ADMIN, "secret", false));
+        await(StoredAdministrators.grantRole(cluster.node(0).tables, ADMIN));
         await(accounts.add(ALICE, "secret", false));
     }
 
@@ -150,17 +152,17 @@ final class InvitationsTest extends RealServers {
         String revoked = token(invite(session(0, "admin")));
         Wire early = connect(1);
         assertEquals("result", preauth(early, revoked));
-        await(accounts.passwd(ADMIN, "secret"));
+        await(accounts.passwd(ADMIN, "top-secret"));
         assertEquals("item-not-found", register(early, "bob"));
 
-        await(accounts.admin(ALICE, true));
+        await(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE));
         String demoted = token(invite(session(0, "alice")));
         assertEquals("result", preauth(connect(1), demoted));
         await(accounts.admin(ALICE, false));
         assertEquals("item-not-found", preauth(connect(1), demoted));
 
         await(accounts.del(ALICE));
-        await(accounts.add(ALICE, "secret", true));
+        await(accounts.add(ALICE, "top-secret", true));
         assertEquals("item-not-found", preauth(connect(1), demoted));
     }
 
@@ -184,7 +186,7 @@ final class InvitationsTest extends RealServers {
     void theOpenLinksOfAUserAreLimitedOnAllNodes() throws Exception {
         // An administrator has no rate limit, and so can create the links of several days at once.
         await(ClusterWideSetting.flag("invitations_by_users").set(cluster.node(0).tables, true));
-        await(accounts.admin(ALICE, true));
+        await(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE));
         Wire first = session(0, "alice");
         for (int i = 1; i < 50; i++) {
             assertContains(invite(first), "preauth=");

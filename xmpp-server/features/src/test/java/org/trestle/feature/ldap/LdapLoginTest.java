@@ -29,7 +29,7 @@ final class LdapLoginTest extends LdapFixture {
     @Test
     void theDirectoryChecksPasswordsAndLocalAccountsKeepTheirs() throws Exception {
         accounts()
-                .add("admin@trestle.test", "local", true)
+                .add("admin@trestle.test", "local password", true)
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         ldap.addUser("alice");
@@ -59,10 +59,10 @@ final class LdapLoginTest extends LdapFixture {
                 "change it there");
 
         assertEquals("not-authorized", logIn("admin", "secret"));
-        assertEquals("success", logIn("admin", "local"));
+        assertEquals("success", logIn("admin", "local password"));
         assertContains(sync(""), "WARNING: these users have local accounts", "admin");
         sync("--adopt");
-        assertEquals("not-authorized", logIn("admin", "local"));
+        assertEquals("not-authorized", logIn("admin", "local password"));
         assertEquals("success", logIn("admin", "secret"));
         assertTrue(accounts().isAdmin("admin@trestle.test"));
 

@@ -57,7 +57,7 @@ final class SignInTest extends SignInFixture {
         assertEquals(ALICE, session().jid());
 
         cookies.clear();
-        done(accounts.add("root@example.com", "secret", true));
+        done(accounts.add("root@example.com", "top-secret", true));
         for (String name : List.of("alice", "ALICE", "alice@example.com", "root")) {
             person("s2", name, "admins");
             assertEquals(problem("taken"), signIn("s2"), name);

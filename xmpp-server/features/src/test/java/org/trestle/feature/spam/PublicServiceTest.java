@@ -30,6 +30,7 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.server.RoomClients;
 import org.trestle.server.ServerInternals;
+import org.trestle.server.StoredAdministrators;
 import org.trestle.server.TestCluster;
 import org.trestle.server.Wire;
 
@@ -119,7 +120,8 @@ final class PublicServiceTest {
 
     private User user(FederatedNetwork.Site at, int node, boolean admin) throws Exception {
         String name = "user" + ++number;
-        await(at.cluster.node(node).accounts.add(name + "@" + at.domain, "secret", admin));
+        await(at.cluster.node(node).accounts.add(name + "@" + at.domain, "secret", false));
+        await(StoredAdministrators.setRole(at.cluster.node(node).tables, name + "@" + at.domain, admin));
         at.cluster.settle();
         return new User(at.available(node, name), name + "@" + at.domain);
     }

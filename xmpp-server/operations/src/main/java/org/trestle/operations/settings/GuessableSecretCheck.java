@@ -2,9 +2,7 @@ package org.trestle.operations.settings;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -24,7 +22,7 @@ import org.trestle.admin.capability.SettingType.Trait;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.admin.capability.SettingsSection.Field;
 import org.trestle.admin.capability.SettingsSection.View;
-import org.trestle.auth.csv.SecretLookalike;
+import org.trestle.auth.accounts.SecretStrength;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.crypto.Digests;
 import org.trestle.runtime.console.DiagnosticFinding;
@@ -41,7 +39,6 @@ import org.trestle.runtime.shell.ConsoleException;
 final class GuessableSecretCheck implements Subsystem {
     static final String SECRET_GUESSABLE = "secretGuessable";
 
-    private static final int MIN_CHARS = 8;
     private static final int MAX_NAMES_SHOWN = 20;
     private static final int MAX_CACHED = 10_000;
     private static final Duration MAX_GUESSING_TIME = Duration.ofSeconds(2);
@@ -49,26 +46,6 @@ final class GuessableSecretCheck implements Subsystem {
 
     /** A file that is this long holds a key, whose text begins with a header by design. */
     private static final int MIN_KEY_FILE_CHARS = 100;
-
-    private static final List<String> COMMON_HEADERS = List.of(
-            "$ANSIBLE_VAULT;1.1;AES256",
-            "# Ansible managed",
-            "#",
-            "{",
-            "---",
-            "Ansible managed",
-            "!vault |",
-            "-----BEGIN AGE ENCRYPTED FILE-----",
-            "-----BEGIN PGP MESSAGE-----",
-            "null",
-            "{{ password }}",
-            "{{ admin_password }}",
-            "${ADMIN_PASSWORD}",
-            "ADMIN_PASSWORD=",
-            "username,password",
-            "====== Secret Path ======");
-    private static final List<String> COMMON_PASSWORDS =
-            List.of("admin", "password", "changeme", "secret", "trestle", "test", "1234", "123456", "12345678");
 
     private enum Verdict {
         PLACEHOLDER,
@@ -168,14 +145,11 @@ final class GuessableSecretCheck implements Subsystem {
         if (isPublicKey || type.is(Trait.URL)) {
             return Verdict.NOT_GUESSED;
         }
-        if (SecretLookalike.isGuessable(secret)) {
-            return Verdict.PLACEHOLDER;
-        }
-        boolean weak = COMMON_PASSWORDS.contains(secret.toLowerCase(Locale.ROOT))
-                || secret.equalsIgnoreCase(name)
-                || secret.chars().distinct().count() == 1
-                || (secret.length() < MIN_CHARS && !type.is(Trait.PIN));
-        return weak ? Verdict.WEAK : Verdict.NOT_GUESSED;
+        return switch (type.is(Trait.PIN) ? SecretStrength.ofPin(name, secret) : SecretStrength.of(name, secret)) {
+            case PLACEHOLDER -> Verdict.PLACEHOLDER;
+            case WEAK -> Verdict.WEAK;
+            case ACCEPTABLE -> Verdict.NOT_GUESSED;
+        };
     }
 
     private <T> Verdict guess(Field<T> field, String name, T stored, String version, long deadline)
@@ -185,14 +159,10 @@ final class GuessableSecretCheck implements Subsystem {
         if (known != null || System.nanoTime() - deadline >= 0) {
             return Objects.requireNonNullElse(known, Verdict.UNCHECKED);
         }
-        String user = name.replaceFirst("@.*", "");
-        Set<String> guesses = new LinkedHashSet<>(COMMON_PASSWORDS);
-        guesses.addAll(COMMON_HEADERS);
-        guesses.addAll(List.of(user, "{{ " + user + "_password }}"));
         Verdict verdict = Verdict.NOT_GUESSED;
-        for (String guess : guesses) {
+        for (String guess : SecretStrength.guesses(name)) {
             if (Objects.requireNonNull(field.matcher()).matches(stored, guess)) {
-                verdict = judge(field.type(), user, guess);
+                verdict = judge(field.type(), name, guess);
                 break;
             }
         }

@@ -22,6 +22,7 @@ import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.SecretStrength;
 import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.scram.KeyDerivation;
@@ -102,6 +103,8 @@ public final class AccountSections {
                         throw new ConsoleException("ssh-keys needs ssh = true");
                     }
                 })
+                .check(each -> requireStrongPassword(
+                        each, OperatorAccountStore.keys(each.node().cluster().tables(), each.name())))
                 .add("user add <> <role>")
                 .change("user role <> <role>")
                 .change("user passwd <>")
@@ -194,6 +197,24 @@ public final class AccountSections {
                 && (account.text("ldap").equals("true")
                         || !account.text("oidc-subject").isEmpty())) {
             throw new ConsoleException("an account from LDAP or an OpenID provider cannot have a password here");
+        }
+        if (account.text("admin").equals("true")) {
+            NodeContext node = account.node();
+            requireStrongPassword(
+                    account,
+                    node.accounts().hasAdminRole(account.name())
+                            ? ReplicatedAccountStore.storedKeys(node.cluster().tables(), account.name())
+                            : null);
+        }
+    }
+
+    /** @param inUse the keys that already open the administration; a file may keep stating their password */
+    private static void requireStrongPassword(Draft<?> account, @Nullable ScramKeys inUse) throws ConsoleException {
+        for (String password : account.given("password")) {
+            String weakness = SecretStrength.refusal(account.name(), password);
+            if (weakness != null && !matches(inUse, password)) {
+                throw new ConsoleException(weakness);
+            }
         }
     }
 }

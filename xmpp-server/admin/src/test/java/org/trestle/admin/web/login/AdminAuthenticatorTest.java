@@ -80,7 +80,7 @@ final class AdminAuthenticatorTest {
 
     /** Logs in and returns the session cookie as a browser would send it. */
     private String logIn() throws Exception {
-        HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=secret");
+        HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=top-secret");
         assertEquals("{\"success\":true,\"user\":\"admin@example.com\",\"role\":\"admin\"}\n", answer.body());
         return cookieOf(answer);
     }
@@ -90,13 +90,13 @@ final class AdminAuthenticatorTest {
         assertEquals(
                 "admin@example.com",
                 listener.get("/private", TestAdminAccounts.ADMIN).body());
-        assertEquals(200, basic("Admin@Example.com:secret"));
+        assertEquals(200, basic("Admin@Example.com:top-secret"));
         assertEquals(401, basic("admin:wrong"));
-        assertEquals(401, basic("nobody:secret"));
-        assertEquals(401, basic("admin@elsewhere.example:secret"));
+        assertEquals(401, basic("nobody:top-secret"));
+        assertEquals(401, basic("admin@elsewhere.example:top-secret"));
         assertEquals(401, basic("admin"));
         assertEquals(401, basic("admin:"));
-        assertEquals(401, basic("a\0admin:secret"));
+        assertEquals(401, basic("a\0admin:top-secret"));
         assertEquals(
                 401, listener.get("/private", "Authorization", "Bearer abc").statusCode());
         assertEquals(401, listener.get("/private", "Authorization", "Basic *").statusCode());
@@ -108,11 +108,11 @@ final class AdminAuthenticatorTest {
     @Test
     void nonAdministratorsGetRemedy() throws Exception {
         HttpResponse<String> answer =
-                listener.get("/private", "Authorization", TestAdminAccounts.basic("alice:secret"));
+                listener.get("/private", "Authorization", TestAdminAccounts.basic("alice:top-secret"));
         assertEquals(403, answer.statusCode());
         assertTrue(answer.body().contains("xmpp admin add alice@example.com"), answer.body());
         assertEquals(
-                403, listener.post("/api/login", "user=alice&password=secret").statusCode());
+                403, listener.post("/api/login", "user=alice&password=top-secret").statusCode());
     }
 
     @Test
@@ -131,11 +131,11 @@ final class AdminAuthenticatorTest {
         for (int i = 0; i < 10; i++) {
             assertEquals(401, basic("admin:wrong" + i));
         }
-        assertEquals(429, basic("admin:secret"));
+        assertEquals(429, basic("admin:top-secret"));
         assertEquals(
-                429, listener.post("/api/login", "user=admin&password=secret").statusCode());
+                429, listener.post("/api/login", "user=admin&password=top-secret").statusCode());
         HttpResponse<String> elsewhere = listener.get(
-                "/private", "Authorization", TestAdminAccounts.basic("admin:secret"), "X-Forwarded-For", "203.0.113.9");
+                "/private", "Authorization", TestAdminAccounts.basic("admin:top-secret"), "X-Forwarded-For", "203.0.113.9");
         assertEquals(200, elsewhere.statusCode());
     }
 
@@ -146,7 +146,7 @@ final class AdminAuthenticatorTest {
             asked.add(CompletableFuture.supplyAsync(
                     () -> {
                         try {
-                            return basic("admin:secret");
+                            return basic("admin:top-secret");
                         } catch (Exception failed) {
                             throw new IllegalStateException(failed);
                         }
@@ -163,7 +163,7 @@ final class AdminAuthenticatorTest {
         HttpResponse<String> answer = listener.request(
                 "POST",
                 "/api/login",
-                "{\"user\":\"admin@example.com\",\"password\":\"secret\"}",
+                "{\"user\":\"admin@example.com\",\"password\":\"top-secret\"}",
                 "Content-Type",
                 "application/json; charset=utf-8");
         String cookie = answer.headers().firstValue("set-cookie").orElseThrow();
@@ -195,7 +195,7 @@ final class AdminAuthenticatorTest {
         String third = logIn();
         adminAccounts
                 .accounts
-                .passwd("admin@example.com", "secret")
+                .passwd("admin@example.com", "top-secret")
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", third).statusCode());
@@ -297,7 +297,7 @@ final class AdminAuthenticatorTest {
         assertEquals(403, listener.post("/private", "", typed).statusCode());
         assertEquals(
                 403,
-                listener.post("/api/login", "user=admin&password=secret", "Origin", OTHER)
+                listener.post("/api/login", "user=admin&password=top-secret", "Origin", OTHER)
                         .statusCode());
 
         assertEquals(
@@ -316,7 +316,7 @@ final class AdminAuthenticatorTest {
         assertEquals(400, listener.post("/api/login", "user=admin").statusCode());
         assertEquals(
                 400,
-                listener.post("/api/login", "user=admin&user=bob&password=secret")
+                listener.post("/api/login", "user=admin&user=bob&password=top-secret")
                         .statusCode());
         assertEquals(400, listener.post("/api/login", "user=%").statusCode());
         assertEquals(
@@ -349,7 +349,7 @@ final class AdminAuthenticatorTest {
         assertEquals(503, answer.statusCode());
         assertTrue(answer.body().contains("this browser is logged out"), answer.body());
         assertTrue(answer.headers().firstValue("set-cookie").orElse("").contains("Max-Age=0"));
-        String again = cookieOf(listener.post("/api/login", "user=admin&password=secret"));
+        String again = cookieOf(listener.post("/api/login", "user=admin&password=top-secret"));
         assertEquals(
                 200,
                 listener.get("/private", "Cookie", again).statusCode(),
@@ -362,7 +362,7 @@ final class AdminAuthenticatorTest {
         adminAccounts.operator("eyes", Operator.Role.AUDIT);
         adminAccounts.operator("script", Operator.Role.API);
         for (String name : List.of("ops", "eyes", "script")) {
-            String[] shown = {"Authorization", TestAdminAccounts.basic(name + ":secret")};
+            String[] shown = {"Authorization", TestAdminAccounts.basic(name + ":top-secret")};
             assertEquals(name, listener.get("/private", shown).body());
             assertEquals(
                     name.equals("eyes") ? 403 : 200,
@@ -370,12 +370,12 @@ final class AdminAuthenticatorTest {
                     name);
             assertEquals(
                     name.equals("script") ? 403 : 200,
-                    listener.post("/api/login", "user=" + name + "&password=secret")
+                    listener.post("/api/login", "user=" + name + "&password=top-secret")
                             .statusCode(),
                     name);
         }
         assertEquals(401, basic("ops:wrong"));
-        assertEquals(401, basic("ops@example.com:secret"));
+        assertEquals(401, basic("ops@example.com:top-secret"));
         assertTrue(adminAccounts.journal.contains("127.0.0.1 ops wrong-password"), adminAccounts.journal::toString);
         assertTrue(
                 adminAccounts.journal.contains("127.0.0.1 ops@example.com no-account"),
@@ -389,27 +389,27 @@ final class AdminAuthenticatorTest {
                 listener.get("/private", TestAdminAccounts.ADMIN).body());
         adminAccounts
                 .operators
-                .add("admin", Operator.Role.AUDIT, "other")
+                .add("admin", Operator.Role.AUDIT, "another one")
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
-        assertEquals(401, basic("admin:secret"));
+        assertEquals(401, basic("admin:top-secret"));
         assertEquals(
                 "admin",
-                listener.get("/private", "Authorization", TestAdminAccounts.basic("admin:other"))
+                listener.get("/private", "Authorization", TestAdminAccounts.basic("admin:another one"))
                         .body());
-        assertEquals(200, basic("admin@example.com:secret"));
+        assertEquals(200, basic("admin@example.com:top-secret"));
         assertEquals(401, basic("admin@example.com:other"));
     }
 
     @Test
     void aSessionEndsWithItsAccount() throws Exception {
         adminAccounts.operator("ops", Operator.Role.ADMIN);
-        String cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
+        String cookie = cookieOf(listener.post("/api/login", "user=ops&password=top-secret"));
         assertEquals("ops", listener.get("/private", "Cookie", cookie).body());
-        adminAccounts.operators.passwd("ops", "secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        adminAccounts.operators.passwd("ops", "top-secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
 
-        cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
+        cookie = cookieOf(listener.post("/api/login", "user=ops&password=top-secret"));
         adminAccounts.operators.del("ops").toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
         adminAccounts.operator("ops", Operator.Role.AUDIT);
@@ -426,7 +426,7 @@ final class AdminAuthenticatorTest {
     @Test
     void loginWithoutQuorumIsReportedAsLocal() throws Exception {
         adminAccounts.serving = false;
-        HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=secret");
+        HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=top-secret");
         assertTrue(answer.body().contains("you are logged in on this node only"), answer.body());
         assertEquals(200, listener.get("/private", "Cookie", cookieOf(answer)).statusCode());
         assertEquals(

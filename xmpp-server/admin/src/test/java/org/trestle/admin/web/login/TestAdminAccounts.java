@@ -27,7 +27,7 @@ import org.trestle.xmpp.stream.LoginListener;
 /** Provides the administrator admin@example.com, the ordinary user alice@example.com, and a manual clock. */
 public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     /** The Authorization header with the administrator's credentials. */
-    public static final String[] ADMIN = {"Authorization", basic("admin:secret")};
+    public static final String[] ADMIN = {"Authorization", basic("admin:top-secret")};
 
     public final LocalTables tables = new LocalTables();
     private final SecureRandom random = new SecureRandom();
@@ -46,8 +46,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
 
     public TestAdminAccounts() throws Exception {
-        accounts.add("admin@example.com", "secret", true).toCompletableFuture().get(60, TimeUnit.SECONDS);
-        accounts.add("alice@example.com", "secret", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
+        accounts.add("admin@example.com", "top-secret", true).toCompletableFuture().get(60, TimeUnit.SECONDS);
+        accounts.add("alice@example.com", "top-secret", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         PasswordStore passwords = new PasswordStore(accounts, operators);
         mechanisms = new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),
@@ -64,9 +64,9 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
                 () -> now));
     }
 
-    /** Adds an operator account with the password {@code secret}. */
+    /** Adds an operator account with the password {@code top-secret}. */
     public void operator(String name, Operator.Role role) throws Exception {
-        operators.add(name, role, "secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        operators.add(name, role, "top-secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
     public static String basic(String nameAndPassword) {

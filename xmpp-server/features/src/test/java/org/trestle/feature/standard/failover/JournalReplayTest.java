@@ -25,6 +25,7 @@ import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.ServerInternals;
+import org.trestle.server.StoredAdministrators;
 import org.trestle.server.StreamDrainerFixture;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.route.bus.Frame;
@@ -254,7 +255,7 @@ final class JournalReplayTest extends ArchiveFixture {
         tablet = resumed(tablet, 2, tablets, 0, 0);
         tablet.drained();
         cluster.log().stall(home().id);
-        home().accounts.admin(BOB, true);
+        StoredAdministrators.grantRole(home().tables, BOB);
         home().secondAcks.complete(null);
         String hint = "<no-permanent-store xmlns='urn:xmpp:hints'/>";
         chat(alice, bob.jid.toString(), "<body>first</body>" + hint);
