@@ -63,7 +63,7 @@ import org.trestle.xmpp.session.DeviceNames;
 final class EdgeClientsTest {
     private static final String PUBLIC = "203.0.113.5";
     private static final String ADMINISTRATOR = "Authorization: Basic "
-            + Base64.getEncoder().encodeToString("root@example.com:secret".getBytes(StandardCharsets.UTF_8))
+            + Base64.getEncoder().encodeToString("root@example.com:top-secret".getBytes(StandardCharsets.UTF_8))
             + "\r\nX-Forwarded-For: 127.0.0.1\r\n";
 
     private static EdgeFixture node;

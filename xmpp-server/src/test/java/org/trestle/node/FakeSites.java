@@ -169,8 +169,8 @@ final class FakeSites implements SiteRecovery {
         progress.accept("reading all data on this node's disk");
         former.clear();
         members(false)
-                .forEach(lost ->
-                        former.add(new FormerMember(lost.name(), lost.cluster(), lost.placement(), former.isEmpty(), false)));
+                .forEach(lost -> former.add(
+                        new FormerMember(lost.name(), lost.cluster(), lost.placement(), former.isEmpty(), false)));
         show(members(true));
         return CompletableFuture.completedFuture(null);
     }

@@ -180,7 +180,7 @@ final class SettingsClusterTest {
     @Test
     void aRepeatedCommandReportsNoChange() throws Exception {
         CommandDispatcher node = start();
-        operator.save("users.csv", "bob@example.com,secret\n");
+        operator.save("users.csv", "bob@example.com,top-secret\n");
         String lines = """
                 xmpp domain example.com
                 xmpp user import users.csv

@@ -68,7 +68,8 @@ final class SettingsNodeTest extends RunningNodeFixture {
         storeOperator("lazy", "x");
         operator.save("weak", "x\n");
         operator.save("weak.conf", "operators.lazy { role = admin, password.file = weak }");
-        assertEquals(0, operator.attempt(node.commands(), "settings apply weak.conf").exit());
+        assertEquals(
+                0, operator.attempt(node.commands(), "settings apply weak.conf").exit());
 
         for (String entry : List.of(
                 "operators.root { role = admin, password.file = weak }",
@@ -76,7 +77,8 @@ final class SettingsNodeTest extends RunningNodeFixture {
             operator.save("weak.conf", entry);
             assertContains(
                     "would open the administration",
-                    operator.attempt(node.commands(), "settings apply weak.conf").text());
+                    operator.attempt(node.commands(), "settings apply weak.conf")
+                            .text());
         }
         assertFalse(node.accounts().exists("eve@example.com"));
     }

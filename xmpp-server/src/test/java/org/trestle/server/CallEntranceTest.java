@@ -541,7 +541,9 @@ final class CallEntranceTest {
         assertEquals(2, own.size());
         assertEquals("joined", bob.join("call='" + own.get(0).attribute("call") + "'"));
         assertContains(bob.received(), "owner='true'", "waiting-room='true'");
-        assertEquals("not-authorized", hosted.person("eve").join("call='" + own.get(0).attribute("call") + "'"));
+        assertEquals(
+                "not-authorized",
+                hosted.person("eve").join("call='" + own.get(0).attribute("call") + "'"));
 
         String id = " id='" + own.get(0).attribute("id") + "'";
         assertEquals("item-not-found", outcome(changeSpace(owner, "action='del'" + id)));

@@ -122,7 +122,9 @@ final class HistoryChoice {
         for (FormerMemberRow former : FormerMemberRow.all(host.tables())) {
             String ca = rivals.rivalOf(former);
             if (ca != null) {
-                put(put(change, former.invitationRow()), former.joiningAtOnceFrom(ca).row());
+                put(
+                        put(change, former.invitationRow()),
+                        former.joiningAtOnceFrom(ca).row());
             }
         }
         return host.tables().commit(change.build()).thenAccept(outcome -> {});

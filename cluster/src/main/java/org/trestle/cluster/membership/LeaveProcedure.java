@@ -120,8 +120,10 @@ final class LeaveProcedure {
         }
         boolean skipNotification = expelled || host.others().isEmpty() || lost;
         if (lost) {
-            progress.accept("leaving without notifying the other members: \"xmpp cluster initialize\" here replaces their "
-                    + "cluster, and fences them; to keep it instead, run \"xmpp cluster remove " + host.self() + "\" there");
+            progress.accept(
+                    "leaving without notifying the other members: \"xmpp cluster initialize\" here replaces their "
+                            + "cluster, and fences them; to keep it instead, run \"xmpp cluster remove " + host.self()
+                            + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
         // If an interrupted attempt to leave is resumed without quorum, reuse the copy of the tables that it saved. A
@@ -149,9 +151,11 @@ final class LeaveProcedure {
                     if (expelled || !skipNotification) {
                         kept.removeAll(RUNNING_CALLS);
                     }
-                    List<Row> fences = lost && !status.isClone() && status.peers().size() > 1
-                            ? TakeoverProcedure.supersede(host, Takeover.recoveryFrom(host.name()), false, status.peers())
-                            : List.of();
+                    List<Row> fences =
+                            lost && !status.isClone() && status.peers().size() > 1
+                                    ? TakeoverProcedure.supersede(
+                                            host, Takeover.recoveryFrom(host.name()), false, status.peers())
+                                    : List.of();
                     copy.save(fences, host.tables(), kept, host.forkRecords());
                     journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
                 })

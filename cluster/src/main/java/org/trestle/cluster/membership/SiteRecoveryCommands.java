@@ -317,7 +317,11 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                 .filter(former -> members.stream()
                         .noneMatch(member -> member.voting() && member.cluster().equals(former.address())))
                 .map(former -> new FormerMember(
-                        former.name(), former.address(), former.placement(), notifier.isFenced(former.id()), former.isRecovery()))
+                        former.name(),
+                        former.address(),
+                        former.placement(),
+                        notifier.isFenced(former.id()),
+                        former.isRecovery()))
                 .sorted(Comparator.comparing(FormerMember::name))
                 .toList();
     }

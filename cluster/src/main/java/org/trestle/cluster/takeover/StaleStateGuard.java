@@ -113,7 +113,12 @@ public final class StaleStateGuard implements AutoCloseable {
      * @param files the serial executor for file I/O
      */
     public StaleStateGuard(
-            TransportIdentity identity, Placement placement, Path directory, boolean hasPeers, Timers timers, Executor files)
+            TransportIdentity identity,
+            Placement placement,
+            Path directory,
+            boolean hasPeers,
+            Timers timers,
+            Executor files)
             throws IOException {
         this.hasPeers = hasPeers;
         this.identity = identity;
@@ -272,7 +277,8 @@ public final class StaleStateGuard implements AutoCloseable {
         }
         if (superseded != null && superseded.takeover().isRecovery()) {
             String survivor = superseded.takeover().recoveredNode();
-            return "the cluster was recovered from node " + survivor + " at " + superseded.takeover().at()
+            return "the cluster was recovered from node " + survivor + " at "
+                    + superseded.takeover().at()
                     + ", so this node's state is superseded and it refuses connections. To rejoin, run \"xmpp cluster invite\" on "
                     + survivor + ", and the printed command here.";
         }
@@ -454,7 +460,11 @@ public final class StaleStateGuard implements AutoCloseable {
     }
 
     private boolean needsPolling() {
-        return !closed && log != null && !serving && supersession == null && (severalSites || hasPeers || pending.get() != null);
+        return !closed
+                && log != null
+                && !serving
+                && supersession == null
+                && (severalSites || hasPeers || pending.get() != null);
     }
 
     private void startPolling() {
@@ -497,7 +507,8 @@ public final class StaleStateGuard implements AutoCloseable {
         List<LogStatus.Member> members = members();
         TakeoverEvidence evidence = TakeoverEvidence.of(placement, members.size() - 1, reports.values());
         if (evidence == TakeoverEvidence.UNKNOWN && !severalSites) {
-            evidence = TakeoverEvidence.UNLIKELY; // A silent member is usually down, and the others must serve without it.
+            evidence =
+                    TakeoverEvidence.UNLIKELY; // A silent member is usually down, and the others must serve without it.
         }
         Long since = unlikelySinceNanos;
         long unlikelySince = since != null ? since : severalSites ? timers.nanos() : askedNanos;

@@ -84,9 +84,10 @@ final class SurvivorIT {
         for (ClusterNode lost : List.of(one, two)) {
             lost.onServing(serves -> served.compareAndSet(false, serves));
         }
-        nodes.until(() -> three.formerMembers().stream().filter(FormerMember::fenced).count() == 2
-                ? ""
-                : three.formerMembers().toString());
+        nodes.until(() ->
+                three.formerMembers().stream().filter(FormerMember::fenced).count() == 2
+                        ? ""
+                        : three.formerMembers().toString());
         assertFalse(served.get());
         LoopbackCluster.await(one.close());
         one = nodes.open(nodes.settings(data.resolve("n1"), 1));
@@ -94,7 +95,8 @@ final class SurvivorIT {
         assertTrue(String.valueOf(one.status().notice()).startsWith("the cluster was recovered from node n3"));
 
         LoopbackCluster.join(one, three, false);
-        nodes.until(() -> three.formerMembers().size() == 1 ? "" : three.formerMembers().toString());
+        nodes.until(() ->
+                three.formerMembers().size() == 1 ? "" : three.formerMembers().toString());
         assertEquals("dave", LoopbackCluster.text(one, "users", "dave"));
         assertTrue(two.isSuperseded() && Files.exists(data.resolve("n1/cluster.superseded/log")));
     }
@@ -126,7 +128,8 @@ final class SurvivorIT {
         nodes.agree(one, two, three);
 
         LoopbackCluster.await(copy.initialize(progress -> {}));
-        nodes.until(() -> copy.formerMembers().isEmpty() ? "" : copy.formerMembers().toString());
+        nodes.until(
+                () -> copy.formerMembers().isEmpty() ? "" : copy.formerMembers().toString());
         assertFalse(one.isSuperseded() || two.isSuperseded() || three.isSuperseded());
     }
 

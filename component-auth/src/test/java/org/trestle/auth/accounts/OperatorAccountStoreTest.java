@@ -71,9 +71,12 @@ final class OperatorAccountStoreTest {
     void failuresAreExplained() throws Exception {
         got(operators.add("ops", Operator.Role.API, "top-secret"));
         assertFails(ErrorCategory.CONFLICT, "user passwd ops", operators.add("OPS", Operator.Role.ADMIN, "top-secret"));
-        assertFails(ErrorCategory.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "top-secret"));
-        assertFails(ErrorCategory.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "top-secret"));
-        assertFails(ErrorCategory.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "top-secret"));
+        assertFails(
+                ErrorCategory.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "top-secret"));
+        assertFails(
+                ErrorCategory.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "top-secret"));
+        assertFails(
+                ErrorCategory.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "top-secret"));
         assertFails(ErrorCategory.INVALID, "the password is empty", operators.add("a", Operator.Role.ADMIN, ""));
         assertFails(ErrorCategory.MISSING, "user list", operators.passwd("nobody", "top-secret"));
         assertFails(ErrorCategory.MISSING, "user list", operators.del("nobody"));

@@ -41,7 +41,8 @@ final class SecretStrengthTest {
         got(operators.add(NAME, Operator.Role.API, STRONG));
         got(accounts.add(JID, STRONG, true));
 
-        for (String weak : new String[] {"seven c", "PassWord", "12345678", "aaaaaaaaa", "Alexandra", "# Ansible managed"}) {
+        for (String weak :
+                new String[] {"seven c", "PassWord", "12345678", "aaaaaaaaa", "Alexandra", "# Ansible managed"}) {
             assertRefused(operators.passwd(NAME, weak));
             assertRefused(accounts.passwd(JID, weak));
             assertRefused(accounts.passwdKeepingSessions(JID, weak));

@@ -97,11 +97,13 @@ final class NewNodePortsIT {
         Path log = scratch.resolve("log");
         List<String> command = new ArrayList<>(network.wrapper(1));
         command.addAll(List.of(NodeProcess.DISTRIBUTION + "/bin/trestle", "run", "--config", config.toString()));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
         builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.CHEAP_JAVA);
         Process node = builder.start();
         closing.add(() -> node.destroyForcibly().waitFor());
-        Await.untilTrue(Await.TIMEOUT.multipliedBy(3), () -> read(log), () -> read(log).contains("READY"));
+        Await.untilTrue(
+                Await.TIMEOUT.multipliedBy(3), () -> read(log), () -> read(log).contains("READY"));
     }
 
     private static String read(Path file) {
@@ -134,9 +136,11 @@ final class NewNodePortsIT {
     }
 
     private void visitAll(Set<String> awaited) throws Exception {
-        Await.untilTrue(Await.TIMEOUT, () -> awaited + " among " + openPorts(), () -> openPorts().containsAll(awaited));
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> awaited + " among " + openPorts(),
+                () -> openPorts().containsAll(awaited));
         for (String port : openPorts()) {
-            System.out.println("visiting " + port);
             switch (port) {
                 case "tcp 2222" -> visitSsh();
                 case "tcp 3478" -> visitRelay(plain(3478));
@@ -160,8 +164,8 @@ final class NewNodePortsIT {
                 sasl + "'ANONYMOUS'/>",
                 sasl + "'EXTERNAL'>=</auth>",
                 sasl + "'PLAIN'>" + base64("\0alice\0alice") + "</auth>",
-                "<iq type='set' id='q'><query xmlns='jabber:iq:register'><username>eve</username><password>"
-                        + PASSWORD + "</password></query></iq>",
+                "<iq type='set' id='q'><query xmlns='jabber:iq:register'><username>eve</username><password>" + PASSWORD
+                        + "</password></query></iq>",
                 "<iq type='get' id='q' to='alice@" + DOMAIN + "'><vCard xmlns='vcard-temp'/></iq>",
                 "<message to='alice@" + DOMAIN + "'><body>hello</body></message>")) {
             assertRefused(exchange(tls(5222, DOMAIN), CLIENT_STREAM + request, "</failure>|</iq>|</stream:stream>"));
@@ -225,7 +229,8 @@ final class NewNodePortsIT {
     private String http(String request, String headers, String form) throws Exception {
         try (Socket socket = tls(8443, DOMAIN)) {
             socket.getOutputStream()
-                    .write((request + " HTTP/1.1\r\nHost: " + DOMAIN + "\r\nConnection: close\r\nX-Trestle: 1\r\n" + headers
+                    .write((request + " HTTP/1.1\r\nHost: " + DOMAIN + "\r\nConnection: close\r\nX-Trestle: 1\r\n"
+                                    + headers
                                     + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: "
                                     + form.length() + "\r\n\r\n" + form)
                             .getBytes(UTF_8));
@@ -255,7 +260,10 @@ final class NewNodePortsIT {
         out.flush();
         ByteBuffer header = ByteBuffer.wrap(in.readNBytes(STUN_HEADER_BYTES));
         byte[] attributes = in.readNBytes(header.getShort(2));
-        assertUnauthorized(ByteBuffer.allocate(STUN_HEADER_BYTES + attributes.length).put(header).put(attributes).array());
+        assertUnauthorized(ByteBuffer.allocate(STUN_HEADER_BYTES + attributes.length)
+                .put(header)
+                .put(attributes)
+                .array());
     }
 
     private void visitRelayOverUdp() throws IOException {
@@ -266,7 +274,8 @@ final class NewNodePortsIT {
     }
 
     private void visitRelayOverDtls() throws Exception {
-        Process client = new ProcessBuilder("openssl", "s_client", "-dtls1_2", "-quiet", "-connect", network.address(1) + ":5349")
+        Process client = new ProcessBuilder(
+                        "openssl", "s_client", "-dtls1_2", "-quiet", "-connect", network.address(1) + ":5349")
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         closing.add(client::destroyForcibly);

@@ -16,7 +16,9 @@ final class ManualAccessTest {
 
     @Test
     void everySourceOfAccessHasItsTests() throws IOException {
-        List<String> files = Repository.files().stream().map(file -> String.valueOf(file.getFileName())).toList();
+        List<String> files = Repository.files().stream()
+                .map(file -> String.valueOf(file.getFileName()))
+                .toList();
         String page = Files.readString(Repository.file("docs/explanation/security.md"));
         List<String> rows = page.split("## What grants access\n\n", -1)[1]
                 .lines()
@@ -26,7 +28,8 @@ final class ManualAccessTest {
 
         assertFalse(rows.isEmpty());
         for (String row : rows) {
-            List<String> tests = TEST.matcher(row).results().map(test -> test.group(1)).toList();
+            List<String> tests =
+                    TEST.matcher(row).results().map(test -> test.group(1)).toList();
             assertFalse(tests.isEmpty(), row);
             tests.forEach(test -> assertTrue(files.contains(test + ".java"), test));
         }

@@ -55,7 +55,8 @@ public final class InvitationRedeemer {
         INVALID_NAME("this user name is not allowed"),
         NAME_TAKEN("this name is taken"),
         INVALID_PASSWORD("this password is empty, too long or has characters that are not allowed"),
-        WEAK_PASSWORD("this password is too easy to guess for an administrator; choose at least 8 characters that are no common password"),
+        WEAK_PASSWORD(
+                "this password is too easy to guess for an administrator; choose at least 8 characters that are no common password"),
         NOT_AVAILABLE("this server cannot set this password; ask its operator"),
         BUSY("the server did not confirm the change; try again, and log in if the link no longer works");
 

@@ -454,6 +454,9 @@ final class AdminTest {
         }
         assertTrue(accounts(0).exists(jid("bob")), "a refused command changes no account");
         done(bridge, "change-user-password", Map.of("accountjid", List.of(jid("bob")), "password", List.of("two")));
-        done(admin, "change-user-password", Map.of("accountjid", List.of(jid("former")), "password", List.of("password two")));
+        done(
+                admin,
+                "change-user-password",
+                Map.of("accountjid", List.of(jid("former")), "password", List.of("password two")));
     }
 }

@@ -102,7 +102,8 @@ final class RevocationTest extends RealServers {
     @ParameterizedTest
     @EnumSource
     void everythingThatWasDerivedFromTheLoginEnds(Revocation revocation) throws Exception {
-        done(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE)); // Only an administrator's link creates an account.
+        done(StoredAdministrators.grantRole(
+                cluster.node(0).tables, ALICE)); // Only an administrator's link creates an account.
         cluster.settle();
         Wire sleeping = password(0, "phone", REQUEST_TOKEN + BIND2);
         String success = sleeping.until(SUCCESS).group();

@@ -121,7 +121,11 @@ final class DiscoTest {
         Element info = asks.get(ALICE, INFO);
         assertEquals("registered", Objects.requireNonNull(info.firstChild()).attribute("type"));
         assertEquals(List.of(ALICE + "/a"), items(asks.get(ALICE, ITEMS)));
-        cluster.node(0).accounts.add(ALICE, "top-secret", true).toCompletableFuture().get(90, TimeUnit.SECONDS);
+        cluster.node(0)
+                .accounts
+                .add(ALICE, "top-secret", true)
+                .toCompletableFuture()
+                .get(90, TimeUnit.SECONDS);
         info = asks.get(ALICE, INFO);
         assertEquals("admin", Objects.requireNonNull(info.firstChild()).attribute("type"));
     }

@@ -105,7 +105,8 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
                         SITE_NOT_REJOINED,
                         "nodes",
                         "connectFailure",
-                        "this node has left its cluster without a quorum, and these members may serve without it: " + states,
+                        "this node has left its cluster without a quorum, and these members may serve without it: "
+                                + states,
                         "if they are lost, run \"xmpp cluster initialize\", which fences them when they return; to leave "
                                 + "their cluster working, join it again or run \"site forget <name>\"");
     }

@@ -112,7 +112,8 @@ final class AdminAuthenticatorTest {
         assertEquals(403, answer.statusCode());
         assertTrue(answer.body().contains("xmpp admin add alice@example.com"), answer.body());
         assertEquals(
-                403, listener.post("/api/login", "user=alice&password=top-secret").statusCode());
+                403,
+                listener.post("/api/login", "user=alice&password=top-secret").statusCode());
     }
 
     @Test
@@ -133,9 +134,14 @@ final class AdminAuthenticatorTest {
         }
         assertEquals(429, basic("admin:top-secret"));
         assertEquals(
-                429, listener.post("/api/login", "user=admin&password=top-secret").statusCode());
+                429,
+                listener.post("/api/login", "user=admin&password=top-secret").statusCode());
         HttpResponse<String> elsewhere = listener.get(
-                "/private", "Authorization", TestAdminAccounts.basic("admin:top-secret"), "X-Forwarded-For", "203.0.113.9");
+                "/private",
+                "Authorization",
+                TestAdminAccounts.basic("admin:top-secret"),
+                "X-Forwarded-For",
+                "203.0.113.9");
         assertEquals(200, elsewhere.statusCode());
     }
 
@@ -406,7 +412,11 @@ final class AdminAuthenticatorTest {
         adminAccounts.operator("ops", Operator.Role.ADMIN);
         String cookie = cookieOf(listener.post("/api/login", "user=ops&password=top-secret"));
         assertEquals("ops", listener.get("/private", "Cookie", cookie).body());
-        adminAccounts.operators.passwd("ops", "top-secret").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        adminAccounts
+                .operators
+                .passwd("ops", "top-secret")
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
 
         cookie = cookieOf(listener.post("/api/login", "user=ops&password=top-secret"));

@@ -46,8 +46,12 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
 
     public TestAdminAccounts() throws Exception {
-        accounts.add("admin@example.com", "top-secret", true).toCompletableFuture().get(60, TimeUnit.SECONDS);
-        accounts.add("alice@example.com", "top-secret", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
+        accounts.add("admin@example.com", "top-secret", true)
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
+        accounts.add("alice@example.com", "top-secret", false)
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
         PasswordStore passwords = new PasswordStore(accounts, operators);
         mechanisms = new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),

@@ -285,7 +285,8 @@ public final class MeetingSpaceStore {
                 || (!Objects.equals(owner, before.get(MeetingSpaceField.OWNER_JID)) && version != Change.ABSENT)) {
             values.remove(MeetingSpaceField.PERSONAL);
         }
-        return replacement(change, before, before.withValues(withGenerated(values, changes.keySet(), generate)), version);
+        return replacement(
+                change, before, before.withValues(withGenerated(values, changes.keySet(), generate)), version);
     }
 
     /** Completes the values of a space or an access method, of which the request has set the fields {@code given}. */

@@ -84,8 +84,8 @@ public final class SpaceAccessEditor {
         return spaces.replaceWithRows(space, (before, change) -> {
             MeetingSpace after = before.withValues(spaces.withNewCredentials(before.values()))
                     .withAccessMethods(before.accessMethods().stream()
-                            .map(method ->
-                                    new AccessMethod(method.id(), spaces.withNewCredentials(method.values()), method.scope()))
+                            .map(method -> new AccessMethod(
+                                    method.id(), spaces.withNewCredentials(method.values()), method.scope()))
                             .toList());
             change.add(also.apply(before, after));
             return after;
@@ -103,7 +103,10 @@ public final class SpaceAccessEditor {
         Map<MeetingSpaceField, String> values = new HashMap<>(before.values());
         changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
         values.values().removeIf(String::isEmpty);
-        return new AccessMethod(before.id(), spaces.withGenerated(values, changes.keySet(), generate), scope == null ? before.scope() : scope);
+        return new AccessMethod(
+                before.id(),
+                spaces.withGenerated(values, changes.keySet(), generate),
+                scope == null ? before.scope() : scope);
     }
 
     private static AccessMethod existing(MeetingSpace space, String id) {

@@ -163,7 +163,10 @@ public final class RoomQuery {
                 Condition.FORBIDDEN,
                 "only users who may join this room may read its history");
         RoomException.when(
-                inside == null && !existingRoom.config().listed() && !affiliation.atLeast(Affiliation.MEMBER) && !new RoomHistory(store).hasMessageFrom(store.at(room), requester()),
+                inside == null
+                        && !existingRoom.config().listed()
+                        && !affiliation.atLeast(Affiliation.MEMBER)
+                        && !new RoomHistory(store).hasMessageFrom(store.at(room), requester()),
                 Condition.FORBIDDEN,
                 "this room is hidden, so a user from outside cannot read its history; join it first");
         boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
