@@ -229,8 +229,8 @@ final class AdminAuthenticatorTest {
     @Test
     void aBrowserLogsOutWithoutTheServerByReplacingItsKey() throws Exception {
         String key = "; __Host-trestle-browser=";
-        String session =
-                cookieOf(listener.post("/api/login", "user=admin&password=secret", "Cookie", "a=b" + key + "first"));
+        String session = cookieOf(
+                listener.post("/api/login", "user=admin&password=top-secret", "Cookie", "a=b" + key + "first"));
         assertEquals(
                 200, listener.get("/private", "Cookie", session + key + "first").statusCode());
 
@@ -259,7 +259,7 @@ final class AdminAuthenticatorTest {
         assertEnded("password", disabled);
 
         adminAccounts.operator("ops", Operator.Role.ADMIN);
-        String operator = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
+        String operator = cookieOf(listener.post("/api/login", "user=ops&password=top-secret"));
         await(adminAccounts.operators.setRole("ops", Operator.Role.ADMIN));
         assertEquals(200, listener.get("/private", "Cookie", operator).statusCode());
         for (Operator.Role role : List.of(Operator.Role.API, Operator.Role.ADMIN)) {
