@@ -539,12 +539,18 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         }
     }
 
-    private void closeRevoked(ComponentConnection connection, boolean releasesLease) {
+    /** A direct bridge cannot change its secret without ending its calls, unless the cluster ends its connection. */
+    private void closeRevoked(ComponentConnection connection, boolean isPlanned) {
         LOG.info("component={} closed: its secret was changed or removed", connection.address());
+        if (isPlanned && !connection.resendsUnacknowledged()) {
+            String text = "the old secret of " + connection.name() + " was retired; connect again with the new one";
+            interrupt(connection, () -> StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text));
+            return;
+        }
         connection.close(StreamError.of(
                 StreamError.Condition.NOT_AUTHORIZED,
                 "the secret of " + connection.name() + " was changed or removed"));
-        if (releasesLease) {
+        if (isPlanned) {
             context.timers()
                     .after(Duration.ZERO, () -> release(connection.address().domain(), connection.sessionId()));
         }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.component;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -10,6 +11,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.stream.StreamError;
@@ -60,9 +62,31 @@ final class SecretRotationTest {
         assertEquals(List.of(true), users());
 
         TestCluster.await(bridges.changeSecrets("cb1", both, ComponentSecrets.of(both.current())));
-        assertEquals(StreamError.Condition.NOT_AUTHORIZED, old.ended().condition());
+        awaitEndOfOldConnection();
         alice.chat(BRIDGE, "after");
         fresh.expectMessage("after");
+    }
+
+    private void awaitEndOfOldConnection() throws Exception {
+        cluster.settle();
+        cluster.timers.advance(Duration.ofSeconds(1));
+        assertEquals(StreamError.Condition.SYSTEM_SHUTDOWN, old.ended().condition());
+    }
+
+    @Test
+    void aDirectBridgeKeepsItsCallWhenItsSecretIsRetiredButNotWhenItIsReplaced() throws Exception {
+        Peer alice = cluster.node(0).client("alice", "a");
+        old.send(Presence.of(Presence.Type.AVAILABLE, BRIDGE, alice.jid));
+        alice.expectPresence(Presence.Type.AVAILABLE, BRIDGE);
+
+        TestCluster.await(bridges.changeSecrets("cb1", both, ComponentSecrets.of(both.current())));
+        awaitEndOfOldConnection();
+        alice.chat(BRIDGE, "meanwhile");
+        connectWithNewSecret().expectMessage("meanwhile");
+        alice.expectNothing();
+
+        TestCluster.await(bridges.replaceSecret("cb1", Secret.of("a-third-secret")));
+        alice.expectPresence(Presence.Type.UNAVAILABLE, BRIDGE);
     }
 
     @Test

@@ -180,7 +180,7 @@ public final class SecretRotationCommands {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "the old secret of " + name + " is still used by " + users
-                            + ". Restart each program with the new secret, or add --force to lock it out. Nothing was changed");
+                            + ". Give each program the new secret. Then let it connect again, or add --force to disconnect it. Nothing was changed");
         }
         if (!request.has(DataLossGuard.FORCE) && !found.silentNodes().isEmpty()) {
             throw new ConsoleException(
@@ -190,6 +190,6 @@ public final class SecretRotationCommands {
         }
         Await.appliedEverywhere(
                 cluster, node.callBridges().changeSecrets(name, secrets, ComponentSecrets.of(secrets.current())));
-        return users.isEmpty() ? Confirmation.of(result) : Confirmation.of(result, "locked out: " + users);
+        return users.isEmpty() ? Confirmation.of(result) : Confirmation.of(result, "disconnected: " + users);
     }
 }
