@@ -1,6 +1,7 @@
 package org.trestle.cluster.api;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -118,9 +119,9 @@ public interface ClusterSessionDirectory {
     /** All connections of a component, newest (active) first. */
     List<ComponentConnectionEntry> attachments(String domain);
 
-    /** Returns the components whose last connection the cluster has ended, in the part of the log that this process has applied. */
-    default List<String> interruptedComponents() {
-        return List.of();
+    /** Returns the components that have lost their last connection, with its cause, in the part of the log that this process has applied. */
+    default Map<String, Cause> disconnectedComponents() {
+        return Map.of();
     }
 
     /** Returns the log index that this view has applied. A binding with a higher {@link Binding#index} is newer. */

@@ -34,8 +34,8 @@ final class SessionDirectoryState {
     /** Connections of a component, newest first; no empty lists. */
     private final Map<String, List<ComponentConnectionEntry>> components = new ConcurrentHashMap<>();
 
-    /** The components whose latest removed connection was ended by the cluster. A snapshot does not include them. */
-    private final Set<String> interrupted = ConcurrentHashMap.newKeySet();
+    /** Why the latest removed connection of each component has ended. A snapshot does not include that. */
+    private final Map<String, Cause> detachments = new ConcurrentHashMap<>();
 
     private final ReplicatedStateMemoryBudget budget;
     private final AtomicInteger size = new AtomicInteger();
@@ -52,19 +52,15 @@ final class SessionDirectoryState {
         listeners.add(new Listener() {
             @Override
             public void detached(ComponentConnectionEntry attachment, Cause cause) {
-                if (cause == Cause.CLOSED) {
-                    interrupted.remove(attachment.domain());
-                } else {
-                    interrupted.add(attachment.domain());
-                }
+                detachments.put(attachment.domain(), cause);
             }
         });
     }
 
-    List<String> interruptedComponents() {
-        return interrupted.stream()
-                .filter(domain -> !components.containsKey(domain))
-                .toList();
+    Map<String, Cause> disconnectedComponents() {
+        return detachments.entrySet().stream()
+                .filter(each -> !components.containsKey(each.getKey()))
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
     int size() {

@@ -1,6 +1,7 @@
 package org.trestle.cluster.state;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -59,8 +60,8 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
     }
 
     @Override
-    public List<String> interruptedComponents() {
-        return state.sessions().interruptedComponents();
+    public Map<String, Cause> disconnectedComponents() {
+        return state.sessions().disconnectedComponents();
     }
 
     @Override

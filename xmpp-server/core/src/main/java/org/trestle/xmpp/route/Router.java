@@ -223,7 +223,7 @@ public final class Router implements StanzaRouter {
                 services,
                 hooks);
         subscription = directory.listen(presenceTracker.ends());
-        presenceTracker.ends().awaitInterruptedComponents();
+        presenceTracker.ends().awaitDisconnectedComponents();
         leaseSubscription = dependencies
                 .delivery()
                 .leases()

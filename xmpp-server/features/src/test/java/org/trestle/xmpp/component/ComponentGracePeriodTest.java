@@ -189,6 +189,15 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
     }
 
+    @Test
+    @Tag("slow")
+    void aNewNodeLetsStanzasWaitForABridgeWhoseConnectionHasBroken() throws Exception {
+        leaving.component("cb1").breakConnection();
+        cluster.settle();
+        cluster.addNode().client("alice", "a").chat(OCCUPANT, "meanwhile").expectNothing();
+        cluster.node(1).component("cb1").expectMessage("meanwhile");
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     @Tag("slow")

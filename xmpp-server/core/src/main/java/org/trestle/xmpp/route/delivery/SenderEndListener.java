@@ -101,10 +101,14 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
     }
 
     /** Awaits the components whose last connection was ended before this listener existed, perhaps with this node's previous process. */
-    public void awaitInterruptedComponents() {
-        for (String domain : senders.node().cluster().directory().interruptedComponents()) {
-            senders.awaited().beginGracePeriod(domain, null);
-        }
+    public void awaitDisconnectedComponents() {
+        senders.node().cluster().directory().disconnectedComponents().forEach((domain, cause) -> {
+            if (cause == ClusterSessionDirectory.Cause.CLOSED) {
+                senders.awaited().expectReconnect(domain); // The log does not say whether the connection has broken.
+            } else {
+                senders.awaited().beginGracePeriod(domain, null);
+            }
+        });
     }
 
     /** Withdraws the presence of a component that has lost its lease, unless the end of its last connection will do that. */
