@@ -27,6 +27,10 @@ import org.trestle.xmpp.lease.ConnectorLeases;
 final class InstanceScenario {
     private static final int EPISODES = 3;
     private static final int TAKEOVER_MILLIS = 10_000;
+
+    /** The holder's 15 s on a clock that may be slow, and the standby's login. */
+    private static final int TAKEOVER_AFTER_OUTAGE_MILLIS = 19_000;
+
     private static final int HANG_MILLIS = 20_000;
     private static final int HANDOVER_MILLIS = 1_000;
     private static final int RECOVERY_MILLIS = 90_000;
@@ -136,7 +140,7 @@ final class InstanceScenario {
         }
         active.cutOffFrom(others);
         standby.cutOffFrom(List.of(shared));
-        await("the standby takes over", TAKEOVER_MILLIS, () -> standby.term() != null);
+        awaitTakeoverDuringElection(standby, others);
         world.timers().advance(world.between(0, 15_000));
         repairs.forEach(Runnable::run);
         workload.instances().forEach(host -> host.cutOffFrom(List.of()));
@@ -169,7 +173,8 @@ final class InstanceScenario {
                 SimNode node = world.any(cluster.nodes());
                 Runnable repair = disable(active);
                 node.cutPower();
-                await("the standby takes over", TAKEOVER_MILLIS, () -> standby.term() != null);
+                awaitTakeoverDuringElection(
+                        standby, cluster.nodes().stream().filter(each -> each != node).toList());
                 repair.run();
                 node.restart();
             }
@@ -311,6 +316,17 @@ final class InstanceScenario {
         Timers timers = node.clock().on(worker);
         worker.execute(() -> new ConnectorLeases(node.member(), timers)
                 .switchTo(workload.address(), host.name(), timers.now().plusSeconds(10)));
+    }
+
+    /** An election that takes so long that a surviving node fences itself is an outage, after which the holder has 15 s to return. */
+    private void awaitTakeoverDuringElection(ConnectorHost standby, List<SimNode> survivors) {
+        BooleanSupplier isServing = () -> survivors.stream().allMatch(each -> each.member().serving());
+        await("the standby takes over", TAKEOVER_MILLIS, () -> standby.term() != null || !isServing.getAsBoolean());
+        if (standby.term() == null && world.problems().isEmpty()) {
+            injected.add("an election that fences the survivors");
+            await("the surviving nodes serve again", TAKEOVER_MILLIS, isServing);
+            await("the standby takes over after the outage", TAKEOVER_AFTER_OUTAGE_MILLIS, () -> standby.term() != null);
+        }
     }
 
     private void awaitTakeover(ConnectorHost standby, int millis, int seenPresence) {

@@ -126,6 +126,9 @@ class SimulationCampaignTest {
             case COMPONENT_STANZAS_DROPPED,
                     COMPONENT_NOT_AWAITED,
                     DEPARTURES_NOT_DERIVED,
+                    NO_GRACE_PERIOD,
+                    GRACE_PERIOD_NEVER_ENDS,
+                    DEPARTURE_FOLLOWS_JOIN,
                     RESUMPTION_AWAITS_COMPONENT,
                     OWED_DISCARDED_AT_END -> Theme.BRIDGE_FAILOVER;
             case NO_CUSTODY,

@@ -134,6 +134,12 @@ public enum Defect {
     DEFERRED_PRESENCE_NOT_REPLICATED(".*PictureRule"),
     /** Only the node that has delivered a session's presence to a component announces the end of that session. */
     DEPARTURES_NOT_DERIVED(".*PictureRule.*(bridge|connector) "),
+    /** A component's presence is withdrawn as soon as the cluster has ended its last connection. */
+    NO_GRACE_PERIOD("GraceRule: .* within"),
+    /** A component's presence outlasts its grace period. */
+    GRACE_PERIOD_NEVER_ENDS("GraceRule: .* after"),
+    /** A departure is announced to a component although its sender has joined again. */
+    DEPARTURE_FOLLOWS_JOIN("RejoinRule"),
     /** A session keeps the contacts that were removed while it moved. */
     REMOVED_CONTACTS_FORGOTTEN(".*PictureRule"),
     /** Connectors get no lease. Only the scenario with two instances finds this. */

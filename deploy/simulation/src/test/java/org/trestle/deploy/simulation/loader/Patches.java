@@ -212,6 +212,9 @@ public final class Patches {
                     "ComponentDepartureAnnouncer",
                     "recipientsOf",
                     session -> new HashSet<>()),
+            defect(Defect.NO_GRACE_PERIOD, "SenderEndListener", "isEndedByCluster", cause -> false),
+            defect(Defect.GRACE_PERIOD_NEVER_ENDS, "SenderEndListener", "tick", NOTHING),
+            defect(Defect.DEPARTURE_FOLLOWS_JOIN, "ComponentPresenceTracker", "isAvailableAgain", to -> false),
             defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
             defect(Defect.NO_LEASE, "LeaseRequest", "read", NOTHING),
@@ -237,7 +240,7 @@ public final class Patches {
             defect(Defect.UNREAD_MESSAGES_NOT_RETURNED, "UnconfirmedMessages", "add", NOTHING),
             defect(Defect.NO_CONNECTOR_FILTER, "ReceivedOriginSet", "add", origin -> true),
             defect(Defect.ROOM_STANZAS_NOT_RESENT, "ConnectorSessions", "catchUp", NOTHING),
-            defect(Defect.COMPONENT_NOT_AWAITED, "ComponentConnectionSelector", "expectReconnect", NOTHING),
+            defect(Defect.COMPONENT_NOT_AWAITED, "AwaitedComponents", "contains", domain -> false),
             new Patch(
                     "FailoverBuffer",
                     "redeliver",

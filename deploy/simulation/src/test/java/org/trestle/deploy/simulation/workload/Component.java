@@ -34,6 +34,12 @@ final class Component extends StreamPeer {
     /** Whether the server may be writing stanzas to this connection. */
     private boolean hasSentHandshake;
 
+    private boolean hasLeftItself;
+    private boolean hasBeenAbsent;
+
+    /** Runs after each handshake but the first. */
+    Runnable onReconnected = () -> {};
+
     Component(World world, History history, SimCluster cluster, Inbox inbox) {
         this(world, history, cluster, inbox, NAME);
     }
@@ -92,6 +98,7 @@ final class Component extends StreamPeer {
             probe();
             if (++connections > 1) {
                 probeContacts();
+                onReconnected.run();
             }
             return;
         }
@@ -101,8 +108,18 @@ final class Component extends StreamPeer {
         inbox.receive(this, element);
     }
 
+    private boolean isAbsent() {
+        return lastServedMillis != 0 && world.millis() - lastServedMillis > ABSENT_MILLIS;
+    }
+
+    /** Returns whether the server has had a reason to withdraw this component's presence. */
+    boolean mayBeWithdrawn() {
+        return hasLeftItself || hasBeenAbsent || isAbsent() || isStopped();
+    }
+
     private void recordService() {
-        if (lastServedMillis != 0 && world.millis() - lastServedMillis > ABSENT_MILLIS) {
+        if (isAbsent()) {
+            hasBeenAbsent = true;
             history.record(name, node(), EventType.LOSES, Workload.ABSENT);
         }
         lastServedMillis = world.millis();
@@ -152,6 +169,8 @@ final class Component extends StreamPeer {
         if (hasSentHandshake && !isStopped()) {
             history.record(name, node(), EventType.LOSES, reason);
         }
+        boolean isEndedByNode = reason.equals("closed") || reason.equals("stream-ended");
+        hasLeftItself |= hasSentHandshake && !isEndedByNode && !node().host().isDead();
         hasSentHandshake = false;
     }
 

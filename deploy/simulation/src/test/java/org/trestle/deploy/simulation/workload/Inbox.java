@@ -21,6 +21,9 @@ final class Inbox {
     /** Records a stanza, and sends the reply that it requires. */
     void receive(Peer peer, Element stanza) {
         peer.picture.receive(peer.address(), stanza);
+        if (stanza.name().equals("presence")) {
+            peer.presenceListener.accept(stanza);
+        }
         String type = Objects.requireNonNullElse(stanza.attribute("type"), "");
         String from = Objects.requireNonNullElse(stanza.attribute("from"), "");
         Element number = stanza.name().equals("message")

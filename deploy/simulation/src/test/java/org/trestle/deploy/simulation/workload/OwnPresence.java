@@ -12,6 +12,7 @@ final class OwnPresence {
     static final String CALL = "call@";
 
     private static final Pattern TO = Pattern.compile(" to='(.*?)'");
+    private static final Pattern ID = Pattern.compile(" id='(.*?)'");
     private static final Pattern TYPE = Pattern.compile(" type='(.*?)'");
     private static final Pattern STATUS = Pattern.compile("<status>(.*?)<");
 
@@ -23,6 +24,10 @@ final class OwnPresence {
     @Nullable
     String roomStatus;
 
+    /** The ID of the latest join of the bridge's call, or null if the peer is outside. */
+    @Nullable
+    String joinId;
+
     final Set<String> directed = new HashSet<>();
 
     void send(String xml) {
@@ -31,10 +36,14 @@ final class OwnPresence {
         }
         String to = find(TO, xml);
         String sent = find(TYPE, xml).isEmpty() ? find(STATUS, xml) : null;
+        if (to.startsWith(CALL)) {
+            joinId = sent == null ? null : find(ID, xml);
+        }
         if (to.isEmpty()) {
             status = sent;
             if (sent == null) {
                 roomStatus = null;
+                joinId = null;
                 directed.clear();
             }
         } else if (to.startsWith(Workload.ROOM + "@")) {

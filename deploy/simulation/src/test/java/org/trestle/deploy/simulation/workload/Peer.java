@@ -4,10 +4,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.World;
+import org.trestle.protocol.xml.Element;
 
 /** A client or call bridge that sends and receives stanzas. */
 abstract class Peer {
@@ -26,6 +28,9 @@ abstract class Peer {
 
     /** The tasks that wait for a stanza, by its ID. */
     private final Map<String, Runnable> awaited = new HashMap<>();
+
+    /** Gets each presence that the peer receives. */
+    Consumer<Element> presenceListener = presence -> {};
 
     boolean online;
     private int sessions;

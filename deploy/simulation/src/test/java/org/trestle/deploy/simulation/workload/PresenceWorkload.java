@@ -3,7 +3,10 @@ package org.trestle.deploy.simulation.workload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,11 @@ final class PresenceWorkload {
     private final @Nullable Peer component;
     private final @Nullable Client sleeper;
 
+    /** The nickname with which each client joins the call, or has joined it. */
+    private final Map<Client, String> nicknames = new HashMap<>();
+
+    private int callChanges;
+
     PresenceWorkload(World world, SimCluster cluster, @Nullable String room, List<Client> clients, List<Peer> peers) {
         this.world = world;
         this.cluster = cluster;
@@ -60,6 +68,10 @@ final class PresenceWorkload {
         }
         if (component != null) {
             changes.add(() -> changeCall(anyClient()));
+            new RejoinRule(component, this::everybody);
+        }
+        if (component instanceof Component plain) {
+            regulars.forEach(client -> new GraceRule(plain, client, client != sleeper));
         }
     }
 
@@ -103,6 +115,9 @@ final class PresenceWorkload {
         }
         if (component != null) {
             visitors.forEach(this::changeCall);
+        }
+        if (component instanceof Component plain) {
+            regulars.forEach(client -> plain.send(directedPresenceTo(client), null));
         }
         if (world.chance(50)) {
             List<String> members =
@@ -193,11 +208,41 @@ final class PresenceWorkload {
         }
     }
 
+    /** Joins or leaves the call. The nickname changes only while no earlier join or departure is under way. */
     private void changeCall(Client client) {
-        String type = client.own.isInCallOf(component) ? " type='unavailable'" : "";
+        boolean isInCall = client.own.isInCallOf(component);
+        if (!isInCall && client.isSettled() && world.chance(50)) {
+            nicknames.put(client, client.name + callChanges);
+        }
         client.send(
-                "<presence to='" + OwnPresence.CALL + component.address() + "/" + client.name + "'" + type + "/>",
+                "<presence id='call-" + ++callChanges + "' to='" + OwnPresence.CALL + component.address() + "/"
+                        + nicknames.getOrDefault(client, client.name) + "'" + (isInCall ? " type='unavailable'" : "")
+                        + "/>",
                 null);
+    }
+
+    /**
+     * Lets a client leave the call, and join again while the nodes repeat their departures on the bridge's new connection. The packets
+     * of one node may be late, as after a TCP retransmission.
+     */
+    void rejoinDuringRepetition(BooleanSupplier isSending) {
+        Client client = world.any(regulars);
+        SimNode late = world.any(cluster.nodes());
+        Runnable change = () -> {
+            if (isSending.getAsBoolean()) {
+                changeCall(client);
+            }
+        };
+        change.run();
+        if (client.own.isInCallOf(component)) {
+            change.run();
+        }
+        world.after(700, 1_900, () -> {
+            if (late != component.node() && cluster.members().stream().allMatch(SimNode::isReady)) {
+                world.after(300, 350, cluster.fabric().block(late.id(), component.node().id()));
+            }
+            world.after(150, 250, change);
+        });
     }
 
     private void changeVisitor() {
