@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Workload.Sample;
 import org.trestle.deploy.bench.Workload.SecondaryResult;
@@ -20,6 +21,7 @@ import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.XmlTextSearch;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+import org.trestle.deploy.bridge.ReconnectingComponent;
 import org.trestle.deploy.bridge.ResumingUser;
 
 /** The flows of messages in one sample of a {@link PauseWorkload}. */
@@ -53,6 +55,11 @@ final class PauseTraffic implements AutoCloseable {
     private final ResumingUser user;
     private Runnable send = () -> {};
 
+    /** Null unless the bridge is connected directly. */
+    private @Nullable ReconnectingComponent directBridge;
+
+    private volatile boolean hasCallEnded;
+
     PauseTraffic(TrestleXmppServer cluster, int leader) throws IOException {
         this.cluster = cluster;
         this.leader = leader;
@@ -65,29 +72,64 @@ final class PauseTraffic implements AutoCloseable {
                 toUser::record);
     }
 
+    /** Connects the bridge through its connector. */
     void connect() throws IOException {
         FocusComponent bridge = FocusComponent.connect(generator, cluster, BRIDGE, cluster.connector());
+        generator.run(() -> addInstance(bridge));
+        connectUsers(
+                bridge.jid(),
+                partner -> instances.stream()
+                        .filter(FocusComponent::isConnected)
+                        .findFirst()
+                        .ifPresent(active -> active.sendClientStanza(message(partner, fromBridge))));
+    }
+
+    /** Connects the bridge to the leader's component port. It sends its partner presence, which the fault must not withdraw. */
+    void connectDirectly() throws IOException {
+        String jid = "call@" + cluster.component(BRIDGE);
+        ReconnectingComponent bridge = new ReconnectingComponent(
+                cluster.component(BRIDGE),
+                cluster.secret(BRIDGE),
+                nodes.stream()
+                        .map(node -> new InetSocketAddress(
+                                node.address().getAddress(), cluster.components().getPort()))
+                        .toList(),
+                toBridge::record);
+        directBridge = bridge;
+        generator.awaitCondition(() -> bridge.node() != null, "the bridge's handshake");
+        String partner = connectUsers(jid, to -> {
+            if (bridge.node() != null) {
+                bridge.send(message(to, fromBridge).replace("xmlns='jabber:client'", "from='" + jid + "'"));
+            }
+        });
+        generator.run(() -> bridge.send("<presence from='" + jid + "' to='" + partner + "'/>"));
+    }
+
+    /** Returns the address of the bridge's partner. {@code sendFromBridge} gets it too, on the generator's event loop. */
+    private String connectUsers(String bridge, Consumer<String> sendFromBridge) throws IOException {
         List<ResumableClient> partners = generator.login(nodes.subList(1, nodes.size()), 2);
         generator.awaitCondition(() -> user.isConnectedTo(nodes.get(0).address()), "the user's login");
         ResumableClient ofBridge = partners.get(0);
         ResumableClient ofUser = partners.get(1);
         generator.run(() -> {
-            addInstance(bridge);
-            ofBridge.onStanza(recorder(fromBridge));
+            ofBridge.onStanza(recorder(fromBridge).andThen(stanza -> {
+                if (XmlTextSearch.attribute(stanza, "type").equals("unavailable")
+                        && XmlTextSearch.attribute(stanza, "from").equals(bridge)) {
+                    hasCallEnded = true;
+                }
+            }));
             ofUser.onStanza(recorder(fromUser));
         });
         send = () -> {
-            instances.stream()
-                    .filter(FocusComponent::isConnected)
-                    .findFirst()
-                    .ifPresent(active -> active.sendClientStanza(message(ofBridge.jid(), fromBridge)));
-            ofBridge.send(message(bridge.jid(), toBridge));
+            sendFromBridge.accept(ofBridge.jid());
+            ofBridge.send(message(bridge, toBridge));
             if (flows.contains(userToBridge)) {
-                user.send(bridge.jid(), userToBridge.nextId());
+                user.send(bridge, userToBridge.nextId());
             }
             user.send(ofUser.jid(), fromUser.nextId());
             ofUser.send(message(user.jid(), toUser));
         };
+        return ofBridge.jid();
     }
 
     /** Connects a standby. The user then also writes to the bridge, so its resumption has stanzas for an absent recipient. */
@@ -133,17 +175,23 @@ final class PauseTraffic implements AutoCloseable {
         return stanza -> flow.record(XmlTextSearch.attribute(stanza, "id"));
     }
 
-    /** A connector sends over one of its two connections and receives over the other, so both carry a flow. */
     boolean usesTheLeader() throws IOException {
         InetSocketAddress node = nodes.get(0).address();
+        return cluster.console().leader() == leader && user.isConnectedTo(node) && isBridgeConnectedTo(node);
+    }
+
+    /** A connector sends over one of its two connections and receives over the other, so both carry a flow. */
+    private boolean isBridgeConnectedTo(InetSocketAddress node) throws IOException {
+        if (directBridge != null) {
+            InetSocketAddress used = directBridge.node();
+            return used != null && used.getAddress().equals(node.getAddress());
+        }
         List<String> connections = Files.readAllLines(cluster.connectorLog()).stream()
                 .filter(line -> line.contains("connected to "))
                 .toList();
-        return cluster.console().leader() == leader
-                && user.isConnectedTo(node)
-                && connections.stream()
-                        .skip(Math.max(0, connections.size() - 2))
-                        .anyMatch(line -> line.contains(node.getHostString() + ":"));
+        return connections.stream()
+                .skip(Math.max(0, connections.size() - 2))
+                .anyMatch(line -> line.contains(node.getHostString() + ":"));
     }
 
     void forgetGaps() {
@@ -173,6 +221,9 @@ final class PauseTraffic implements AutoCloseable {
         generator.awaitCondition(
                 () -> missing() == 0 || System.nanoTime() - start > LAST_ARRIVAL_TIMEOUT.toNanos(),
                 "the last messages");
+        if (hasCallEnded) {
+            throw new IOException("the bridge's partner was told that the bridge has left");
+        }
         generator.endSessions();
         return new Sample(
                 bridgePause,
@@ -199,5 +250,8 @@ final class PauseTraffic implements AutoCloseable {
     public void close() {
         generator.close();
         user.close();
+        if (directBridge != null) {
+            directBridge.close();
+        }
     }
 }

@@ -11,7 +11,7 @@ import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /**
- * A fault hits the leader, the active instance of a bridge, or both. The leader serves a user and that instance's connector. Each of
+ * A fault hits the leader, the active instance of a bridge, or both. The leader serves a user and that instance or its connector. Each of
  * the two exchanges messages with a partner on another node. Its pause is the longest time between two arrivals in either direction.
  */
 enum PauseWorkload implements Workload<TrestleXmppServer> {
@@ -20,7 +20,10 @@ enum PauseWorkload implements Workload<TrestleXmppServer> {
     DRAIN("Drain of the node", Fault.DRAIN, Fault.NONE),
     BRIDGE_POWER_LOSS("Power loss of the active bridge", Fault.NONE, Fault.POWER_LOSS),
     BRIDGE_DRAIN("Drain of the active bridge", Fault.NONE, Fault.DRAIN),
-    COMMON_POWER_LOSS("Power loss of the node and the active bridge", Fault.POWER_LOSS, Fault.POWER_LOSS);
+    COMMON_POWER_LOSS("Power loss of the node and the active bridge", Fault.POWER_LOSS, Fault.POWER_LOSS),
+    DIRECT_CRASH("Crash of a direct bridge's node", Fault.CRASH, Fault.NONE),
+    DIRECT_POWER_LOSS("Power loss of a direct bridge's node", Fault.POWER_LOSS, Fault.NONE),
+    DIRECT_DRAIN("Drain of a direct bridge's node", Fault.DRAIN, Fault.NONE);
 
     private enum Fault {
         NONE,
@@ -39,6 +42,11 @@ enum PauseWorkload implements Workload<TrestleXmppServer> {
         this.ofBridge = ofBridge;
     }
 
+    /** Returns whether the bridge has one connection to a node, and no connector. */
+    boolean isDirect() {
+        return this == DIRECT_CRASH || this == DIRECT_POWER_LOSS || this == DIRECT_DRAIN;
+    }
+
     @Override
     public String title() {
         return title;
@@ -52,17 +60,21 @@ enum PauseWorkload implements Workload<TrestleXmppServer> {
     @Override
     public Sample run(TrestleXmppServer cluster) throws IOException {
         int leader = cluster.console().leader();
-        ServerProcess connector = cluster.startConnector(PauseTraffic.BRIDGE, leader);
+        ServerProcess connector = isDirect() ? new ServerProcess() : cluster.startConnector(PauseTraffic.BRIDGE, leader);
         ServerProcess standby = new ServerProcess();
         try (PauseTraffic traffic = new PauseTraffic(cluster, leader)) {
-            traffic.connect();
+            if (isDirect()) {
+                traffic.connectDirectly();
+            } else {
+                traffic.connect();
+            }
             if (ofBridge != Fault.NONE) {
                 standby = cluster.startStandbyConnector(PauseTraffic.BRIDGE, leader + 1);
                 traffic.addStandby();
             }
             traffic.exchange();
             if (!traffic.usesTheLeader()) {
-                throw new IOException("the leadership, the user or the connector has moved before the fault");
+                throw new IOException("the leadership, the user or the bridge has moved before the fault");
             }
             traffic.forgetGaps();
             if (ofBridge == Fault.POWER_LOSS) {

@@ -37,7 +37,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
-              --only LIST        workloads, separated by commas: pauses, clients, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
+              --only LIST        workloads, separated by commas: pauses, direct, clients, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, shipped, regressions and relay
               --also DIR         a further release for shipped
               --baseline-name N  the heading of its column (default its version)
@@ -177,8 +177,8 @@ public final class PublishedBench {
             return ClientPauseBench.measure(
                     distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
         }
-        if (workload == PublishedWorkload.PAUSES) {
-            return PauseBench.measure(distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
+        if (workload == PublishedWorkload.PAUSES || workload == PublishedWorkload.DIRECT) {
+            return PauseBench.measure(distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1), workload == PublishedWorkload.DIRECT);
         }
         if (workload == PublishedWorkload.PAIRED) {
             options.addAll(List.of("--baseline", baseline));

@@ -12,6 +12,7 @@ import org.trestle.deploy.bench.stress.StressBench;
 /** The workloads whose results are published, in the order in which they run. */
 enum PublishedWorkload {
     PAUSES("Pauses", "--samples 3", PauseBench.CONDITIONS),
+    DIRECT("Pauses of a direct bridge", "--samples 3", PauseBench.DIRECT_CONDITIONS),
     CLIENTS("Pauses of real clients", "--samples 3", ClientPauseBench.CONDITIONS),
     PAIRED("The previous release", "--rate 50 --seconds 12 --samples 3", PairedBench.CONDITIONS),
     SHIPPED("The shipped options", "--warm-up 60 --seconds 8 --samples 5", ShippedBench.CONDITIONS),

@@ -22,9 +22,22 @@ final class ReadmeFigures {
     }
 
     private String pauses(Results results) {
+        Results direct = all.get(PublishedWorkload.DIRECT);
+        Results clients = all.get(PublishedWorkload.CLIENTS);
+        String runs = results.rounds()
+                + (direct == null || direct.rounds() == results.rounds()
+                        ? " runs"
+                        : " runs, or " + direct.rounds() + " for a direct bridge");
+        return "| Fault | Bridge's pause | User's pause | Messages lost | Repeated |\n|---|---:|---:|---:|---:|\n"
+                + faultRows(results)
+                + (direct == null ? "" : faultRows(direct))
+                + (clients == null ? "" : new ReadmeClientPauses(clients).rows())
+                + "\nPauses are medians, and messages are totals, of " + runs + ".\n\n";
+    }
+
+    private static String faultRows(Results results) {
         String own = PublishedPages.trestle(results);
-        StringBuilder table = new StringBuilder(
-                "| Fault | Bridge's pause | User's pause | Messages lost | Repeated |\n|---|---:|---:|---:|---:|\n");
+        StringBuilder table = new StringBuilder();
         for (Results.Row fault : rows(results, ResultUnits.BRIDGE_PAUSE).toList()) {
             table.append("| ").append(fault.title());
             for (String unit :
@@ -39,11 +52,7 @@ final class ReadmeFigures {
             }
             table.append(" |\n");
         }
-        Results clients = all.get(PublishedWorkload.CLIENTS);
-        if (clients != null) {
-            table.append(new ReadmeClientPauses(clients).rows());
-        }
-        return table + results.fill("\nPauses are medians, and messages are totals, of {rounds} runs.\n\n");
+        return table.toString();
     }
 
     private static String pauseCell(Results.Row row, String own) {

@@ -223,6 +223,22 @@ final class PublishedPagesTest {
     }
 
     @Test
+    void theReadmeShowsADirectBridgeWithItsOwnNumberOfRuns(@TempDir Path checkout) throws IOException {
+        String readme = readmeWith(checkout, PublishedWorkload.DIRECT, """
+                fact|rounds|2
+                workload|Crash of a direct bridge's node|a bridge's pause in seconds
+                sample|Trestle|1
+                workload|Crash of a direct bridge's node|a user's pause in seconds
+                sample|Trestle|3
+                workload|Crash of a direct bridge's node|messages lost
+                sample|Trestle|1
+                sample|Trestle|2
+                """);
+        assertTrue(readme.contains("| Crash of a direct bridge's node | 1.0 s | 3.0 s | 3 |"), readme);
+        assertTrue(readme.contains("runs, or 2 for a direct bridge."), readme);
+    }
+
+    @Test
     void theReadmeShowsARealClientWithAndWithoutASetup(@TempDir Path checkout) throws IOException {
         String results = """
                 workload|Power loss with only DNS records|Gajim's pause in seconds
