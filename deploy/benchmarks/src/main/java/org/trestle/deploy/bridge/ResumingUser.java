@@ -14,6 +14,16 @@ public final class ResumingUser implements AutoCloseable {
 
     /** @param received gets the ID of each message, on any thread */
     public ResumingUser(String account, String password, List<InetSocketAddress> nodes, Consumer<String> received) {
+        this(account, password, nodes, received, incident -> {});
+    }
+
+    /** @param incidents gets a description of each unavailable presence and each returned message, on any thread */
+    public ResumingUser(
+            String account,
+            String password,
+            List<InetSocketAddress> nodes,
+            Consumer<String> received,
+            Consumer<String> incidents) {
         client = new SimulatedXmppClient(
                 account,
                 password,
@@ -34,10 +44,14 @@ public final class ResumingUser implements AutoCloseable {
                     public void disconnected(SimulatedXmppClient user, InetSocketAddress node, String reason) {}
 
                     @Override
-                    public void returned(SimulatedXmppClient user, String to, String id) {}
+                    public void returned(SimulatedXmppClient user, String to, String id) {
+                        incidents.accept(user.name() + "'s message " + id + " was returned");
+                    }
 
                     @Override
-                    public void left(SimulatedXmppClient user, String from) {}
+                    public void left(SimulatedXmppClient user, String from) {
+                        incidents.accept(user.name() + " was told that " + from + " has left");
+                    }
                 });
         client.start();
         var unused = timer.scheduleWithFixedDelay(client::ping, 1, 1, TimeUnit.SECONDS);
@@ -49,6 +63,11 @@ public final class ResumingUser implements AutoCloseable {
 
     public boolean isConnectedTo(InetSocketAddress node) {
         return node.equals(client.node());
+    }
+
+    /** Joins a call with the account's name as the nickname. */
+    public void join(String call) {
+        timer.execute(() -> client.presence(call, "in the call"));
     }
 
     /** Sends a message, or queues it until the session has resumed. Does not block. */

@@ -24,7 +24,7 @@ enum BeaconProgram {
     BABBLER,
     XMPP4R;
 
-    private static final Path SOURCES = Path.of("system-tests/src/test").toAbsolutePath();
+    static final Path SOURCES = Path.of("system-tests/src/test").toAbsolutePath();
 
     String bridge() {
         return name().toLowerCase(Locale.ROOT);
@@ -68,7 +68,7 @@ enum BeaconProgram {
         };
     }
 
-    private static List<String> java(Class<?> main) {
+    static List<String> java(Class<?> main) {
         return List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx96m",
