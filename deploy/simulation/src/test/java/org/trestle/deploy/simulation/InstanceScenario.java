@@ -174,7 +174,8 @@ final class InstanceScenario {
                 Runnable repair = disable(active);
                 node.cutPower();
                 awaitTakeoverDuringElection(
-                        standby, cluster.nodes().stream().filter(each -> each != node).toList());
+                        standby,
+                        cluster.nodes().stream().filter(each -> each != node).toList());
                 repair.run();
                 node.restart();
             }
@@ -320,12 +321,16 @@ final class InstanceScenario {
 
     /** An election that takes so long that a surviving node fences itself is an outage, after which the holder has 15 s to return. */
     private void awaitTakeoverDuringElection(ConnectorHost standby, List<SimNode> survivors) {
-        BooleanSupplier isServing = () -> survivors.stream().allMatch(each -> each.member().serving());
+        BooleanSupplier isServing =
+                () -> survivors.stream().allMatch(each -> each.member().serving());
         await("the standby takes over", TAKEOVER_MILLIS, () -> standby.term() != null || !isServing.getAsBoolean());
         if (standby.term() == null && world.problems().isEmpty()) {
             injected.add("an election that fences the survivors");
             await("the surviving nodes serve again", TAKEOVER_MILLIS, isServing);
-            await("the standby takes over after the outage", TAKEOVER_AFTER_OUTAGE_MILLIS, () -> standby.term() != null);
+            await(
+                    "the standby takes over after the outage",
+                    TAKEOVER_AFTER_OUTAGE_MILLIS,
+                    () -> standby.term() != null);
         }
     }
 

@@ -113,7 +113,9 @@ final class DirectBridgesIT {
         Await.untilTrue(
                 AT_ONCE,
                 () -> "each user learns that all occupants have left: " + incidents,
-                () -> incidents.stream().filter(each -> each.endsWith("has left")).count()
+                () -> incidents.stream()
+                                .filter(each -> each.endsWith("has left"))
+                                .count()
                         == (long) USERS.size() * USERS.size() * BRIDGES.size());
     }
 
@@ -162,10 +164,14 @@ final class DirectBridgesIT {
         String secret = cluster.addBridge("secure");
         try (TestComponent spare = TestComponent.connect(cluster.components(3), domainOf("secure"), secret);
                 TestComponent secure = TestComponent.connect(
-                        new DirectTls("xmpp-client").createSocket(), cluster.components(1), domainOf("secure"), secret)) {
+                        new DirectTls("xmpp-client").createSocket(),
+                        cluster.components(1),
+                        domainOf("secure"),
+                        secret)) {
             RestartTraffic.drain(node);
             String error = secure.awaitEnd(Await.TIMEOUT);
-            assertTrue(error.matches("see-other-host: node[23]\\.trestle\\.test:" + node.componentPort() + ".*"), error);
+            assertTrue(
+                    error.matches("see-other-host: node[23]\\.trestle\\.test:" + node.componentPort() + ".*"), error);
             assertTrue(spare.open());
         }
     }
@@ -174,16 +180,25 @@ final class DirectBridgesIT {
         List<String> command = new ArrayList<>(
                 switch (bridge) {
                     case "slixmpp" ->
-                        List.of(Programs.PYTHON, BeaconProgram.SOURCES.resolve("python/direct_bridge.py").toString());
+                        List.of(
+                                Programs.PYTHON,
+                                BeaconProgram.SOURCES
+                                        .resolve("python/direct_bridge.py")
+                                        .toString());
                     case "xmppjs" ->
-                        List.of("node", BeaconProgram.SOURCES.resolve("javascript/direct-bridge.mjs").toString());
+                        List.of(
+                                "node",
+                                BeaconProgram.SOURCES
+                                        .resolve("javascript/direct-bridge.mjs")
+                                        .toString());
                     default -> BeaconProgram.java(WhackDirectBridge.class);
                 });
         command.addAll(List.of(domainOf(bridge), directory.resolve(bridge).toString()));
         cluster.nodes().forEach(node -> command.add(node.address() + ":" + node.componentPort()));
         Process program = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("programs.log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        directory.resolve("programs.log").toFile()))
                 .start();
         programs.add(program);
         closing.add(program::destroyForcibly);
@@ -241,13 +256,17 @@ final class DirectBridgesIT {
         // A bridge that has just returned still sends its backlog, so the check reaches up to the newest message.
         before.keySet().forEach(flow -> before.put(flow, latest(flow)));
         Supplier<List<String>> missing = () -> before.keySet().stream()
-                .flatMap(flow -> IntStream.rangeClosed(checked.getOrDefault(flow, before.get(flow)) + 1, before.get(flow))
+                .flatMap(flow -> IntStream.rangeClosed(
+                                checked.getOrDefault(flow, before.get(flow)) + 1, before.get(flow))
                         .filter(number -> !received.get(flow).contains(number))
                         .mapToObj(number -> flow + " " + number))
                 .sorted()
                 .toList();
         if (isLossless) {
-            Await.untilTrue(AT_ONCE, () -> stage + ": these messages arrive: " + missing.get() + incidents + programLog(), () -> missing.get().isEmpty());
+            Await.untilTrue(
+                    AT_ONCE,
+                    () -> stage + ": these messages arrive: " + missing.get() + incidents + programLog(),
+                    () -> missing.get().isEmpty());
         }
         System.out.println("measured: " + stage + ": " + missing.get().size() + " messages lost");
         checked.putAll(before);

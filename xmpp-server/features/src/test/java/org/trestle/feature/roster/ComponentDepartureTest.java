@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.KeyedRateLimiter;
 import org.trestle.feature.support.PictureFixture;
@@ -111,6 +112,30 @@ final class ComponentDepartureTest extends PictureFixture {
                         .map(Presence::to)
                         .distinct()
                         .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, alice", "1, other", "2, alice", "2, other"})
+    void aNodeBehindTheLogRepeatsNoDepartureAfterANewJoin(int lagging, String nickname) throws Exception {
+        send(alice, JOIN);
+        send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, CALL));
+        bridge.breakConnection();
+        bridge = cluster.node(2).component("cb1");
+        cluster.log().cut(cluster.node(lagging).self(), true);
+        send(alice, JOIN.withTo(Jid.of(CALL.bare() + "/" + nickname)));
+        pass(3);
+        assertEquals(List.of(), received(bridge, Presence.Type.UNAVAILABLE));
+        assertEquals(Set.of(alice.jid), available(bridge).keySet());
+    }
+
+    @Test
+    void aDepartureAfterAChangeOfTheNicknameIsRepeated() throws Exception {
+        Jid renamed = Jid.of(CALL.bare() + "/other");
+        send(alice, JOIN);
+        send(alice, JOIN.withTo(renamed));
+        send(alice, Presence.of(Presence.Type.UNAVAILABLE, null, renamed));
+        reconnect(cluster.node(1));
+        bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
     }
 
     @Test

@@ -58,8 +58,8 @@ public final class PauseBench {
         List<PauseWorkload> workloads = Stream.of(PauseWorkload.values())
                 .filter(each -> each.isDirect() == isDirect)
                 .toList();
-        Results results = new BenchmarkRunner(System.out)
-                .interleave(List.of(cluster), workloads, Integer.parseInt(arguments[2]));
+        Results results =
+                new BenchmarkRunner(System.out).interleave(List.of(cluster), workloads, Integer.parseInt(arguments[2]));
         BenchmarkRunner.writeResults(scratch, NAME, results);
         System.exit(0);
     }

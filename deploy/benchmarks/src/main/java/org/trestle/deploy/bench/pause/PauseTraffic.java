@@ -92,7 +92,8 @@ final class PauseTraffic implements AutoCloseable {
                 cluster.secret(BRIDGE),
                 nodes.stream()
                         .map(node -> new InetSocketAddress(
-                                node.address().getAddress(), cluster.components().getPort()))
+                                node.address().getAddress(),
+                                cluster.components().getPort()))
                         .toList(),
                 toBridge::record);
         directBridge = bridge;

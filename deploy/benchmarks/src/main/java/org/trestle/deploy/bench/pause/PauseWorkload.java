@@ -60,7 +60,8 @@ enum PauseWorkload implements Workload<TrestleXmppServer> {
     @Override
     public Sample run(TrestleXmppServer cluster) throws IOException {
         int leader = cluster.console().leader();
-        ServerProcess connector = isDirect() ? new ServerProcess() : cluster.startConnector(PauseTraffic.BRIDGE, leader);
+        ServerProcess connector =
+                isDirect() ? new ServerProcess() : cluster.startConnector(PauseTraffic.BRIDGE, leader);
         ServerProcess standby = new ServerProcess();
         try (PauseTraffic traffic = new PauseTraffic(cluster, leader)) {
             if (isDirect()) {

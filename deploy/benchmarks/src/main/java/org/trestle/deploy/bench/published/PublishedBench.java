@@ -178,7 +178,11 @@ public final class PublishedBench {
                     distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1));
         }
         if (workload == PublishedWorkload.PAUSES || workload == PublishedWorkload.DIRECT) {
-            return PauseBench.measure(distribution, scratch, new BenchmarkArguments(options).number("--samples", 1, 1), workload == PublishedWorkload.DIRECT);
+            return PauseBench.measure(
+                    distribution,
+                    scratch,
+                    new BenchmarkArguments(options).number("--samples", 1, 1),
+                    workload == PublishedWorkload.DIRECT);
         }
         if (workload == PublishedWorkload.PAIRED) {
             options.addAll(List.of("--baseline", baseline));

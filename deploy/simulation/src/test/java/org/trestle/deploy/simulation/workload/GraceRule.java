@@ -31,7 +31,8 @@ final class GraceRule {
                 && bridge.address().equals(presence.attribute("from"))
                 && !bridge.mayBeWithdrawn()
                 && client.node().member().level() >= Cluster.LEVEL_COMPONENT_GRACE) {
-            client.world.fail("GraceRule: " + client.name + " was told that the bridge has left, within its grace period");
+            client.world.fail(
+                    "GraceRule: " + client.name + " was told that the bridge has left, within its grace period");
         }
     }
 
@@ -44,7 +45,8 @@ final class GraceRule {
                 && node.member().directory().active(bridge.address()) == null;
         secondsWithoutBridge = isStale ? secondsWithoutBridge + 1 : 0;
         if (secondsWithoutBridge > MAX_SECONDS) {
-            client.world.fail("GraceRule: " + client.name + " still has the presence of the bridge, after its grace period");
+            client.world.fail(
+                    "GraceRule: " + client.name + " still has the presence of the bridge, after its grace period");
         } else if (!client.isStopped()) {
             client.world.after(1_000, 1_000, () -> countSecond(node));
         }

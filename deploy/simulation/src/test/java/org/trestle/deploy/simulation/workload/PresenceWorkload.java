@@ -239,7 +239,10 @@ final class PresenceWorkload {
         }
         world.after(700, 1_900, () -> {
             if (late != component.node() && cluster.members().stream().allMatch(SimNode::isReady)) {
-                world.after(300, 350, cluster.fabric().block(late.id(), component.node().id()));
+                world.after(
+                        300,
+                        350,
+                        cluster.fabric().block(late.id(), component.node().id()));
             }
             world.after(150, 250, change);
         });

@@ -34,7 +34,9 @@ final class RejoinRule {
             joins.put(from, presence.attribute("id"));
         } else if (type.equals("unavailable")) {
             String join = joins.remove(from);
-            if (join != null && presence.attribute("id") == null && presence.children().isEmpty()) {
+            if (join != null
+                    && presence.attribute("id") == null
+                    && presence.children().isEmpty()) {
                 for (Peer peer : peers.get()) {
                     if (peer instanceof Client client && join.equals(client.own.joinId)) {
                         failIfSessionLasts(client, client.own, join);
@@ -50,7 +52,8 @@ final class RejoinRule {
                 return;
             }
             if (client.isServed() && client.isSettled() && client.node().isReady()) {
-                client.world.fail("RejoinRule: the bridge was told after " + join + " that " + client.name + " has left");
+                client.world.fail(
+                        "RejoinRule: the bridge was told after " + join + " that " + client.name + " has left");
             } else {
                 failIfSessionLasts(client, session, join);
             }

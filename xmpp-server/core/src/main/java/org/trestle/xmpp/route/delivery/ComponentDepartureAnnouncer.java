@@ -96,7 +96,7 @@ final class ComponentDepartureAnnouncer {
     void updated(Binding before, Binding after) {
         Set<Jid> earlier = new HashSet<>(SessionAvailabilityCodec.components(before));
         for (Jid to : SessionAvailabilityCodec.components(after)) {
-            if (to.local() != null && !earlier.contains(to)) {
+            if (!earlier.contains(to)) {
                 recent.removeOtherNicknames(BareJid.of(after.account()).withResource(after.resource()), to);
             }
         }

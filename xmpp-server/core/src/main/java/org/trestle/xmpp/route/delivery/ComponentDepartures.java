@@ -97,10 +97,16 @@ final class ComponentDepartures {
     void removeOtherNicknames(Jid from, Jid occupant) {
         synchronized (recent) {
             recent.getOrDefault(from, Map.of()).keySet().stream()
-                    .filter(to -> !to.equals(occupant) && to.bare().equals(occupant.bare()))
+                    .filter(to -> isOtherNickname(to, occupant))
                     .toList()
                     .forEach(to -> remove(from, to));
         }
+    }
+
+    static boolean isOtherNickname(Jid address, Jid occupant) {
+        return occupant.local() != null
+                && !address.equals(occupant)
+                && address.bare().equals(occupant.bare());
     }
 
     /** Returns the recipients from which a session has recently departed. */

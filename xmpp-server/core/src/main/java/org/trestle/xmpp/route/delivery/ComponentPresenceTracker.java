@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -16,6 +17,7 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Tracks the presence that components have received. The {@link ComponentDepartureAnnouncer} derives most of it from the directory, and
@@ -92,7 +94,20 @@ public final class ComponentPresenceTracker {
     boolean isAvailableAgain(Jid from, Jid to) {
         Binding now = senders.binding(from);
         return recorder.hasPresenceOfSuccessor(from, Watcher.ofComponent(to))
-                || (now != null && announcer.isAvailableTo(now, to));
+                || (now != null && (announcer.isAvailableTo(now, to) || hasJoinedUnderOtherNickname(now, from, to)));
+    }
+
+    /**
+     * A node that is behind the log still repeats the departure of the former nickname, which would remove the new occupant. If this node
+     * has kept the session's departure, that is later than the join, as after a change of the nickname.
+     */
+    private boolean hasJoinedUnderOtherNickname(Binding now, Jid from, Jid to) {
+        PresenceSenderIdentity session = new PresenceSenderIdentity(from, now.session());
+        return !departures.recipientsOf(session).contains(to)
+                && Stream.concat(
+                                SessionAvailabilityCodec.components(now).stream(),
+                                index.watchersOf(session).stream().map(Watcher::to))
+                        .anyMatch(other -> ComponentDepartures.isOtherNickname(other, to));
     }
 
     void onAvailable(Envelope envelope) {
@@ -101,7 +116,12 @@ public final class ComponentPresenceTracker {
         if (departures.onAvailable(from, to) && !from.session().isEmpty() && !senders.exists(from)) {
             announcer.announce(from, to, true);
             refresher.onPredecessorEnded(from.jid(), to);
-        } else if (recorder.record(from, Watcher.ofComponent(to), envelope)) {
+            return;
+        }
+        if (senders.sessionOf(from) != null) {
+            departures.removeOtherNicknames(from.jid(), to); // The join may be ahead of this node's directory.
+        }
+        if (recorder.record(from, Watcher.ofComponent(to), envelope)) {
             shareWithOtherConnections(true, from, to);
         }
     }
