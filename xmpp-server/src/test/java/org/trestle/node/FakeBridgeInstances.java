@@ -1,8 +1,11 @@
 package org.trestle.node;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
@@ -11,7 +14,9 @@ import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.TrafficSummary;
 import org.trestle.xmpp.lease.ConnectorLeases;
 
 /** Two instances of the call bridge cb1, which follow each switch-over as connectors do. */
@@ -35,6 +40,16 @@ final class FakeBridgeInstances {
                         new Disconnect(Instant.parse("2026-11-21T15:30:00Z"), "the peer sent\nbad-format"))
                 .encode();
         cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
+        ComponentTraffic traffic = new ComponentTraffic(DOMAIN, List.of(), new SimpleMeterRegistry());
+        for (int millis : List.of(10, 12, 3000)) {
+            traffic.onWritten();
+            traffic.onReceived();
+            traffic.onAnswered(TimeUnit.MILLISECONDS.toNanos(millis));
+        }
+        traffic.onWritten();
+        traffic.onUnanswered();
+        traffic.onReturned(false, "not-connected");
+        cluster.rpc().register(TrafficSummary.SUBJECT, address -> CompletableFuture.completedFuture(traffic.summary().encode()));
         connect(1, 2);
         leases.onChanged((address, lease) -> {
             if (lease.pairing().requestedSwitch() != null) {

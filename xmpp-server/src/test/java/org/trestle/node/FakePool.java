@@ -25,6 +25,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.TrafficSummary;
 import org.trestle.xmpp.handover.CallRecordStore;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -51,6 +52,7 @@ final class FakePool {
     void start() {
         byte[] measured = new BridgeMeasurement(0, 12L, "192.0.2.1", null).encode();
         cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
+        cluster.rpc().register(TrafficSummary.SUBJECT, address -> CompletableFuture.completedFuture(TrafficSummary.NONE.encode()));
         connect("media1", "192.0.2.1");
         connect("media2", "192.0.2.2");
         connect("media3-7f3a", "192.0.2.2");

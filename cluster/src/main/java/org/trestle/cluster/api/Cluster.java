@@ -65,6 +65,9 @@ public interface Cluster {
     /** The first feature level at which all members understand the frames and row encodings of release 1.7.0. */
     int LEVEL_DIRECT_BRIDGES = 13;
 
+    /** From this level on, every node counts the traffic of components. */
+    int LEVEL_COMPONENT_TRAFFIC = LEVEL_DIRECT_BRIDGES;
+
     /** From this level on, a call bridge or gateway can have two valid secrets. */
     int LEVEL_SECRET_ROTATION = LEVEL_DIRECT_BRIDGES;
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
@@ -39,6 +41,7 @@ import org.trestle.xmpp.component.LeaseMonitor;
 import org.trestle.xmpp.component.SecretUse;
 import org.trestle.xmpp.custody.Custody;
 import org.trestle.xmpp.custody.WaitingStanzas;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.DeliveryServices;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -53,6 +56,7 @@ import org.trestle.xmpp.endpoint.SessionMeters;
 import org.trestle.xmpp.endpoint.SessionReplicas;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.TrafficSummary;
 import org.trestle.xmpp.endpoint.admission.CommitAdmission;
 import org.trestle.xmpp.endpoint.batch.CommitBatcher;
 import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
@@ -338,6 +342,7 @@ final class RoutingAndSessionWiring {
                         request -> CompletableFuture.completedFuture(
                                 ConnectorNote.encode(components.notes().all())));
         cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
+        cluster.rpc().register(TrafficSummary.SUBJECT, router.componentDelivery().traffic()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(
@@ -553,9 +558,18 @@ final class RoutingAndSessionWiring {
 
     /** Sends the server's request to a call bridge. In a pool, the instance that has the named call gets it. */
     CompletionStage<Iq> ask(DomainJid bridge, Element content) {
-        return pools.isPool(bridge.domain()) && PoolAdmission.isAdmission(content)
+        long startNanos = timers.nanos();
+        CompletionStage<Iq> answer = pools.isPool(bridge.domain()) && PoolAdmission.isAdmission(content)
                 ? poolAdmission.ask(bridge.domain(), content)
                 : requests.ask(bridge, content);
+        return answer.whenComplete((iq, failure) -> {
+            ComponentTraffic traffic = router.componentDelivery().traffic().of(bridge.domain());
+            if (failure == null) {
+                traffic.onAnswered(timers.nanos() - startNanos);
+            } else if (FailureCauses.cause(failure) instanceof TimeoutException) {
+                traffic.onUnanswered();
+            }
+        });
     }
 
     /** Returns whether a call bridge that has no connection may still continue its calls. */

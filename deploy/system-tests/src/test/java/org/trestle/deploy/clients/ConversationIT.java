@@ -245,6 +245,7 @@ class ConversationIT {
 
     @Test
     void theDashboardAndTheAlertingRulesUseExportedMetrics() throws Exception {
+        closing.add(bridge(1, "cb1", secret1)); // A bridge has metrics once it has connected.
         MetricsChecks.assertExported(Path.of("grafana/trestle.json"), cluster.node(1));
         MetricsChecks.assertExported(AlertRulesTest.RULES, cluster.node(1));
     }

@@ -130,7 +130,7 @@ final class BridgeInstancesIT {
         cluster.awaitHealthy();
         assertAnswered(active, "");
         assertFalse(takenOver.isDone());
-        awaitStatus("focus", "Response time : \\d+ ms");
+        awaitStatus("focus", "Ping +: \\d+ ms");
 
         first.signal("STOP");
         awaitWithin(TAKEOVER, "the standby focus logs in", takenOver::isDone);
@@ -240,7 +240,7 @@ final class BridgeInstancesIT {
     @Test
     void theStatusAndAnAlarmNameADeadBridge() throws Exception {
         Bridge bridge = new Bridge(first, "dying").announce();
-        awaitStatus("dying", "Response time : \\d+ ms");
+        awaitStatus("dying", "Ping +: \\d+ ms");
         first.signal("STOP");
         bridge.sendFromUser();
         awaitStatus("dying", "(?s)unreachable.*Backlog +: 1 ");

@@ -16,6 +16,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -42,6 +43,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private final DomainJid domain;
     private final DomainJid server;
     private final Components components;
+    private final ComponentTraffic traffic;
     private final PendingSocketWriteQueue unwritten = new PendingSocketWriteQueue(memory());
     private final DuplicateFilter duplicateFilter = new DuplicateFilter();
     private final ComponentStanzaAckCounter sequence;
@@ -97,6 +99,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         this.domain = domain;
         this.server = server;
         this.components = components;
+        this.traffic = components.delivery().traffic().of(domain.domain());
         this.sequence = new ComponentStanzaAckCounter(this, context().replication());
         this.connector = handshake == null
                 ? null
@@ -263,6 +266,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             sequence.handleRequest(iq);
         } else {
             sequence.next();
+            if (isTraffic(addressed, addressed.to())) {
+                traffic.onReceived();
+            }
             if (hasLease) {
                 Stanza tagged = components.poolRouter().tagged(addressed, sessionId);
                 order.receive(
@@ -271,6 +277,11 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
                 order.receive(addressed, this);
             }
         }
+    }
+
+    /** The pings, acknowledgements and reports between the component and its server do not count as its traffic. */
+    private boolean isTraffic(Stanza stanza, @Nullable Jid peer) {
+        return !(stanza instanceof Iq && (peer == null || server.equals(peer)));
     }
 
     private void continueSequence() {
@@ -345,6 +356,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             return false;
         }
         unwritten.add(routed, origin);
+        if (isTraffic(routed, routed.from())) {
+            traffic.onWritten();
+        }
         if (hasLease) {
             components.poolRouter().onDelivered(stanza, sessionId);
         }

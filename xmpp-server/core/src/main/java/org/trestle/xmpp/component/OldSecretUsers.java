@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 
 /**
  * The programs and connectors in the whole cluster that still depend on the old secret of a rotation.
@@ -35,7 +36,7 @@ public record OldSecretUsers(ComponentSecrets.Old old, List<User> users, List<St
     public static CompletionStage<OldSecretUsers> query(Cluster cluster, String name, ComponentSecrets.Old old) {
         Set<String> silent = new ConcurrentSkipListSet<>();
         CompletionStage<List<User>> all = CompletableFuture.completedFuture(List.of());
-        for (ClusterStatus.Peer peer : cluster.status().servers()) {
+        for (MemberView.Member peer : cluster.members().servers()) {
             if (peer.up()) {
                 CompletionStage<List<User>> ofPeer = cluster.rpc()
                         .call(peer.id(), SecretUse.SUBJECT, name.getBytes(UTF_8))

@@ -43,6 +43,7 @@ import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.component.ComponentTrafficRegistry;
 import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.route.delivery.DeletedAccountTracker;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
@@ -82,6 +83,7 @@ public final class Router implements StanzaRouter {
     private final OpenRequestTracker requests;
 
     private final ComponentRouter components;
+    private final ComponentTrafficRegistry traffic;
     private final RouteHooks hooks;
     private final RefusedStanzas refusedStanzas = new RefusedStanzas();
     private final DeletedAccountTracker deletedAccounts;
@@ -122,7 +124,8 @@ public final class Router implements StanzaRouter {
         restrictions =
                 new OriginatorRestrictions(domainClassifier, dependencies.priorities(), dependencies.delivery(), hooks);
         meters = new RouteMeters(dependencies.registry());
-        bounces = new StanzaBouncer(reply -> dispatch(reply, null), meters);
+        traffic = new ComponentTrafficRegistry(isComponent, dependencies.registry());
+        bounces = new StanzaBouncer(reply -> dispatch(reply, null), meters, traffic::onReturned);
         link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(
                 dependencies,
@@ -183,7 +186,7 @@ public final class Router implements StanzaRouter {
         carbons = new CarbonRouting(directory, hooks, delivery);
         accounts = new AccountRouter(directory, delivery, carbons, services, hooks, bounces, meters);
         components =
-                new ComponentRouter(dependencies, presenceTracker.awaited(), link, delivery, requests, bounces, meters);
+                new ComponentRouter(dependencies, presenceTracker.awaited(), link, delivery, requests, bounces, traffic, meters);
         dependencies
                 .handover()
                 .setRouting(new HandoverRouting(
@@ -583,6 +586,7 @@ public final class Router implements StanzaRouter {
         presenceTracker.tick();
         broadcaster.tick();
         components.tick();
+        traffic.tick();
         fence.tick();
         requests.tick();
     }

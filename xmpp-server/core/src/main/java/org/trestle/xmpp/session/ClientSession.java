@@ -19,6 +19,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaReader;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.CsiQueue;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Outbox.Delivery;
@@ -47,6 +48,9 @@ public final class ClientSession extends Endpoint implements UserSession {
     /** A larger message may need several commits, so only the standby can accept it. */
     private static final int MAX_UNJOURNALED_BYTES = 64 << 10;
 
+    /** No budget covers the IDs that wait for their answers. */
+    private static final int MAX_TIMED_ID_CHARS = 128;
+
     private static final SessionAttribute<Boolean> HAS_REPLACED = SessionAttribute.flag("has-replaced");
 
     /** Whether the session's next node must claim its owed stanzas. */
@@ -68,6 +72,9 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     /** Null until the session has sent a message through the log. */
     private @Nullable CommitChain chain;
+
+    /** Null until the session has sent a request to a component. */
+    private @Nullable ComponentRequestTimer requestTimer;
 
     private int pings;
     private boolean discardsWaitingStanzas;
@@ -287,6 +294,23 @@ public final class ClientSession extends Endpoint implements UserSession {
     }
 
     // The following methods are called by the router and by features.
+
+    /** Starts to measure the response time, if this is the session's own request. Runs on its event loop. */
+    public void timeRequest(Iq iq, ComponentTraffic recipient) {
+        Jid to = iq.to();
+        if (iq.isRequest() && to != null && jid.equals(iq.from()) && iq.id().length() <= MAX_TIMED_ID_CHARS) {
+            if (requestTimer == null) {
+                requestTimer = new ComponentRequestTimer();
+            }
+            requestTimer.onRequest(iq.id(), to, recipient, context().nanos());
+        }
+    }
+
+    private void expireRequests() {
+        if (requestTimer != null && !requestTimer.isIdle() && !isSuperseded()) {
+            requestTimer.expire(context().nanos(), isClosed(), to -> {});
+        }
+    }
 
     @Override
     public void deliverWithoutRerouting(Stanza stanza) {
@@ -550,6 +574,9 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (unanswered != null) {
             unanswered.delivered(stanza);
         }
+        if (requestTimer != null && stanza instanceof Iq answer && !answer.isRequest()) {
+            requestTimer.onAnswer(answer, source == null && answer.isError(), context().nanos());
+        }
         return manager.write(stanza, source, copy, origin);
     }
 
@@ -636,6 +663,7 @@ public final class ClientSession extends Endpoint implements UserSession {
             restartIdleTimer(); // The stream does not read while the session is bound or restored.
         }
         manager.tick();
+        expireRequests();
         onPeerProgress();
         RebindOrderGuard guard = rebindGuard;
         if (guard != null && guard.isExpired(context().nanos())) {
@@ -667,6 +695,7 @@ public final class ClientSession extends Endpoint implements UserSession {
         if (!manager.isIdle()
                 || expectsHeartbeats()
                 || rebindGuard != null
+                || (requestTimer != null && !requestTimer.isIdle())
                 || (pacedOutput != null && pacedOutput.isWaiting())) {
             return 0;
         }
@@ -688,6 +717,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     @Override
     protected void onClosed() {
+        expireRequests();
         lifecycle.onClosed();
     }
 

@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -50,6 +52,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.component.OldSecretUsers;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
+import org.trestle.xmpp.endpoint.TrafficSummary;
 import org.trestle.xmpp.handover.CallParticipants;
 import org.trestle.xmpp.handover.HandoverCensus;
 import org.trestle.xmpp.handover.HandoverReport;
@@ -102,7 +105,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 CommandDefinition.readOnly(
                         "xmpp callbridge status",
                         "[<name>]",
-                        "shows the instances, hosts, calls, backlog, response time and last failovers of call bridges, gateways and service accounts",
+                        "shows the instances, hosts, calls, backlog, traffic, response time and last failovers of call bridges, gateways and service accounts",
                         BridgeStatus.LIST,
                         BridgeInstanceCommands::status),
                 CommandDefinition.change(
@@ -168,6 +171,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         Set<String> silentNodes = new ConcurrentSkipListSet<>();
         List<CompletionStage<BridgeMeasurement>> measurements =
                 addresses.stream().map(each -> measure(each, silentNodes)).toList();
+        Map<String, CompletionStage<TrafficSummary>> counted = addresses.stream()
+                .filter(each -> ConnectorLeases.isComponent(each) && cluster.level() >= Cluster.LEVEL_COMPONENT_TRAFFIC)
+                .collect(Collectors.toMap(each -> each, each -> countTraffic(each, silentNodes)));
         CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster);
         Map<String, RecipientBacklog> backlogs =
                 Await.done(ServiceBacklogQuery.of(cluster, node -> true), Await.CHANGE_TIMEOUT);
@@ -177,18 +183,20 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         for (int i = 0; i < addresses.size(); i++) {
             String address = addresses.get(i);
             BridgeMeasurement measured = Await.done(measurements.get(i), Await.CHANGE_TIMEOUT);
+            CompletionStage<TrafficSummary> count = counted.get(address);
+            TrafficSummary traffic = count == null ? null : Await.done(count, Await.CHANGE_TIMEOUT);
             RecipientBacklog backlog = backlogs.get(address);
             RecipientBacklog lasting = backlog != null && backlog.isLasting() ? backlog : null;
             all.add(
                     isPool(address)
-                            ? statusOfPool(address, measured, lasting, inactive)
-                            : statusOf(address, measured, lasting, inactive));
+                            ? statusOfPool(address, measured, traffic, lasting, inactive)
+                            : statusOf(address, measured, traffic, lasting, inactive));
         }
         inactive.refusedOutside(addresses()).stream()
                 .limit(MAX_UNKNOWN_ADDRESSES)
                 .forEach(request::progress);
         if (!silentNodes.isEmpty()) {
-            request.progress("the backlogs and response times omit " + String.join(", ", silentNodes)
+            request.progress("the backlogs, traffic and response times omit " + String.join(", ", silentNodes)
                     + ", which did not answer");
         }
         return all;
@@ -199,7 +207,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOf(
-            String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            String address, BridgeMeasurement measured, @Nullable TrafficSummary traffic, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
             throws ConsoleException {
         Lease lease = leases.of(address);
         return new BridgeStatus(
@@ -215,7 +223,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 false,
                 null,
                 List.of(),
-                rotationOf(address));
+                rotationOf(address), traffic);
     }
 
     private @Nullable OldSecretUsers rotationOf(String address) throws ConsoleException {
@@ -233,7 +241,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOfPool(
-            String address, BridgeMeasurement measured, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            String address, BridgeMeasurement measured, @Nullable TrafficSummary traffic, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
             throws ConsoleException {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
@@ -261,7 +269,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 true,
                 PoolOutage.of(pools, address),
                 new ProtectedRooms(pools, List.of(address)).waiting(),
-                rotationOf(address));
+                rotationOf(address), traffic);
     }
 
     private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {
@@ -273,18 +281,30 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
+        return sumOverNodes(
+                node -> cluster.rpc().call(node, BridgeMeasurement.SUBJECT, address.getBytes(UTF_8)).thenApply(BridgeMeasurement::decode),
+                BridgeMeasurement.NONE,
+                BridgeMeasurement::plus,
+                silentNodes);
+    }
+
+    private CompletionStage<TrafficSummary> countTraffic(String address, Set<String> silentNodes) {
+        return sumOverNodes(
+                node -> cluster.rpc().call(node, TrafficSummary.SUBJECT, address.getBytes(UTF_8)).thenApply(TrafficSummary::decode),
+                TrafficSummary.NONE,
+                TrafficSummary::plus,
+                silentNodes);
+    }
+
+    private <T> CompletionStage<T> sumOverNodes(
+            Function<NodeId, CompletionStage<T>> request, T none, BinaryOperator<T> plus, Set<String> silentNodes) {
         return cluster.status().servers().stream()
                 .filter(ClusterStatus.Peer::up)
-                .map(peer -> cluster.rpc()
-                        .call(peer.id(), BridgeMeasurement.SUBJECT, address.getBytes(UTF_8))
-                        .thenApply(BridgeMeasurement::decode)
-                        .exceptionally(failed -> {
-                            silentNodes.add(peer.name());
-                            return BridgeMeasurement.NONE;
-                        }))
-                .reduce(
-                        CompletableFuture.completedFuture(BridgeMeasurement.NONE),
-                        (one, other) -> one.thenCombine(other, BridgeMeasurement::plus));
+                .map(peer -> request.apply(peer.id()).exceptionally(failed -> {
+                    silentNodes.add(peer.name());
+                    return none;
+                }))
+                .reduce(CompletableFuture.completedFuture(none), (one, other) -> one.thenCombine(other, plus));
     }
 
     private List<BridgeStatus.Instance> instances(String address, Lease lease, BridgeMeasurement measured) {

@@ -18,6 +18,7 @@ import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.component.OldSecretUsers;
 import org.trestle.xmpp.endpoint.Backlog;
+import org.trestle.xmpp.endpoint.TrafficSummary;
 import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.pool.PoolOutage;
@@ -34,6 +35,7 @@ import org.trestle.xmpp.pool.PoolReport;
  * @param outage null unless it is a pool that cannot serve a new call
  * @param waitingRooms the rooms of a pool that depend on an instance that accepts no calls
  * @param rotation null unless it has two secrets
+ * @param traffic null for a service account, and during an upgrade
  */
 public record BridgeStatus(
         String address,
@@ -47,7 +49,8 @@ public record BridgeStatus(
         boolean isPool,
         @Nullable PoolOutage outage,
         List<Dependent> waitingRooms,
-        @Nullable OldSecretUsers rotation) {
+        @Nullable OldSecretUsers rotation,
+ @Nullable TrafficSummary traffic) {
     private static final int MAX_ROOM_LINES = 20;
 
     /** The calls in progress, as a drain counts them. */
@@ -206,7 +209,10 @@ public record BridgeStatus(
             .optional("Calls", "calls", OutputSchema.TEXT, each -> each.calls == null ? null : each.calls.text())
             .optional("Draining", "draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("Backlog", "backlog", OutputSchema.TEXT, BridgeStatus::backlogText)
-            .optional("Response time", "responseMillis", OutputSchema.TEXT, BridgeStatus::responseText)
+            .optional("Stanzas", "stanzas", OutputSchema.TEXT, each -> each.ofTraffic(TrafficOutput::stanzas))
+            .optional("Returned", "returned", OutputSchema.TEXT, each -> each.ofTraffic(TrafficOutput::returned))
+            .optional("Response time", "iqs", OutputSchema.TEXT, each -> each.ofTraffic(TrafficOutput::responseTime))
+            .optional("Ping", "responseMillis", OutputSchema.TEXT, BridgeStatus::pingText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
             .optional("Old secret", "rotation", OutputSchema.column(OutputSchema.TEXT), BridgeStatus::rotationLines)
             .with(
@@ -231,6 +237,7 @@ public record BridgeStatus(
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining ? true : null)
             .with("backlog", OutputSchema.NUMBER, each -> each.measured.backlog())
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)
+            .optional("traffic", TrafficOutput.FIELDS, BridgeStatus::traffic)
             .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
             .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
             .optional("rotation", ROTATION, BridgeStatus::rotation)
@@ -313,10 +320,14 @@ public record BridgeStatus(
         return last == null ? null : timeOf(last) + " " + last.cause();
     }
 
-    private @Nullable String responseText() {
+    private @Nullable String ofTraffic(Function<TrafficSummary, String> text) {
+        return traffic == null ? null : text.apply(traffic);
+    }
+
+    private @Nullable String pingText() {
         if (measured.host() == null) {
             return null;
         }
-        return measured.responseMillis() == null ? "no answer to a ping" : measured.responseMillis() + " ms";
+        return measured.responseMillis() == null ? "no answer" : measured.responseMillis() + " ms";
     }
 }

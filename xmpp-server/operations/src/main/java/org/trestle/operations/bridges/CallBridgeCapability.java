@@ -12,6 +12,7 @@ import org.trestle.operations.xmpp.CallBridgeCommands;
 import org.trestle.operations.xmpp.XmppSections;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.policy.SessionBudgets;
 
 /** Declares the call bridges that may connect, with their instances, handovers and pools. */
@@ -47,6 +48,18 @@ public final class CallBridgeCapability {
             .liveTable("bridge-call-ids", "It keeps the guests of a running call on one host.")
             .liveTable("bridge-health", "It judges the present connection of each instance of a pool.")
             .metric("xmpp.components", "Component connections on this node.")
+            .metric(
+                    ComponentTraffic.STANZAS_METER,
+                    "Stanzas over this node's connections of a call bridge or gateway, by `bridge` and `direction`. Its IQs with the server itself do not count.")
+            .metric(
+                    ComponentTraffic.RETURNED_METER,
+                    "Stanzas that this node has returned with an error, by `bridge`, their original `direction`, and `cause`: `not-connected`, `connection-lost`, `queue-full` or the error's condition.")
+            .metric(
+                    ComponentTraffic.IQ_DURATION_METER,
+                    "Time from the IQ request of a client on this node, or from a guest's admission request, until the answer of a call bridge or gateway, by `bridge`.")
+            .metric(
+                    ComponentTraffic.IQS_UNANSWERED_METER,
+                    "Such requests that got no answer within 30 s, or 2 s for an admission, by `bridge`.")
             .alarm(
                     BridgeAlarms.BRIDGE_REFUSED,
                     Layer.LOGIN,

@@ -33,4 +33,6 @@ public interface ComponentDelivery {
 
     /** Passes on what each event loop had queued for each component's domain at its latest tick. Thread-safe. */
     void forEachBacklog(BiConsumer<String, Backlog> consumer);
+
+    ComponentTrafficRegistry traffic();
 }

@@ -18,12 +18,14 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaErrorException;
 import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.Backlog;
+import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
@@ -62,6 +64,7 @@ final class ComponentQueue {
             OpenRequestTracker requests,
             SessionMemoryBudgets memory,
             StanzaBouncer bounces,
+            ComponentTrafficRegistry traffic,
             BridgeHandover handover,
             PoolRouter pools,
             LocalDomains domains,
@@ -137,6 +140,7 @@ final class ComponentQueue {
 
     private final EventExecutor loop;
     private final Services services;
+    private final ComponentTraffic traffic;
     private final Deque<Entry> unconfirmed = new ArrayDeque<>();
     private final Deque<Entry> unsent = new ArrayDeque<>();
     private final Runnable collectReceipts = this::removeConfirmed;
@@ -160,10 +164,14 @@ final class ComponentQueue {
         this.address = address;
         this.loop = loop;
         this.services = services;
+        this.traffic = services.traffic.of(domain);
     }
 
     /** Appends a stanza, and sends it unless it has to wait. Returns it to its sender if there is no room. */
     void add(Envelope envelope) {
+        if (envelope.stanza() instanceof Iq iq && envelope.hops() == 0 && envelope.source() instanceof ClientSession sender) {
+            sender.timeRequest(iq, traffic);
+        }
         removeConfirmed();
         boolean awaitsOnlyReader = unsent.isEmpty() && !unconfirmed.isEmpty();
         long maxBytes = awaitsOnlyReader ? services.limits.maxExcessBytes() : MAX_BYTES;

@@ -63,6 +63,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
             StanzaDispatcher delivery,
             OpenRequestTracker requests,
             StanzaBouncer bounces,
+            ComponentTrafficRegistry traffic,
             RouteMeters meters) {
         this.cluster = parts.cluster();
 
@@ -80,6 +81,7 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
                 requests,
                 parts.memory(),
                 bounces,
+                traffic,
                 parts.handover(),
                 parts.pools(),
                 parts.domains(),
@@ -165,7 +167,13 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
     }
 
     @Override
+    public ComponentTrafficRegistry traffic() {
+        return services.traffic();
+    }
+
+    @Override
     public void attached(ComponentConnectionEntry attachment) {
+        traffic().of(attachment.domain()); // The metrics begin at zero on every node.
         connections.reconnected(attachment.domain());
         advanceQueues();
     }

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -9,6 +10,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.xmpp.endpoint.ReturnCause;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.bus.Envelope;
@@ -28,12 +30,12 @@ public final class StanzaBouncer {
             Condition.SERVICE_UNAVAILABLE,
             "the recipient's session has ended; this stanza may or may not have been delivered");
     public static final StanzaError COMPONENT_DISCONNECTED =
-            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
+            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, ReturnCause.NOT_CONNECTED_TEXT);
     public static final StanzaError COMPONENT_LOST = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
-            "this component has lost its connection; this stanza may or may not have been delivered");
+            ReturnCause.CONNECTION_LOST_TEXT + "; this stanza may or may not have been delivered");
     public static final StanzaError QUEUE_FULL =
-            StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
+            StanzaError.of(Condition.RESOURCE_CONSTRAINT, ReturnCause.QUEUE_FULL_TEXT + "; try again later");
     static final StanzaError RECIPIENT_MOVED = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
 
@@ -51,8 +53,11 @@ public final class StanzaBouncer {
 
     private final Consumer<Envelope> router;
     private final RouteMeters meters;
+    private final BiConsumer<Stanza, StanzaError> onReturned;
 
-    public StanzaBouncer(Consumer<Envelope> router, RouteMeters meters) {
+    /** @param onReturned gets each stanza that is returned, with its error */
+    public StanzaBouncer(Consumer<Envelope> router, RouteMeters meters, BiConsumer<Stanza, StanzaError> onReturned) {
+        this.onReturned = onReturned;
         this.router = router;
         this.meters = meters;
     }
@@ -70,6 +75,7 @@ public final class StanzaBouncer {
             meters.dropped(dropReason(stanza));
         } else {
             meters.bounced(error.condition());
+            onReturned.accept(stanza, error);
             send(reply, envelope.session(), envelope.sequenceNumber());
         }
     }
