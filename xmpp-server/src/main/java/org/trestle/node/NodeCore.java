@@ -178,6 +178,7 @@ final class NodeCore {
         return new MonitoringCapability.Parts(
                 services.sessions,
                 monitoring.watch,
+                services.userLog,
                 monitoring.timeline,
                 options.cluster().lease());
     }

@@ -37,6 +37,7 @@ import org.trestle.operations.certificates.acme.AcmeStore;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.operations.sessions.SessionQuery;
 import org.trestle.operations.sessions.UnresponsiveNodeSessionLister;
+import org.trestle.operations.sessions.UserLog;
 import org.trestle.operations.xmpp.ClientReadiness;
 import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.operations.xmpp.TlsTicketKeyExchange;
@@ -62,6 +63,7 @@ final class XmppAndTurnWiring {
     final ClusterRelayRegistry relays;
     final TurnService turn;
     final ExecutorService queryExecutor;
+    final UserLog userLog;
     final LoginJournal journal;
     final ExternalTrafficTracker outsideTraffic;
     final ExternalTurnServerStore externalRelays;
@@ -126,7 +128,9 @@ final class XmppAndTurnWiring {
         started.add("turn meters", new TurnMeters(turn, runtime.metrics));
         queryExecutor = LoginMechanisms.newQueryExecutor();
         started.add("session queries", queryExecutor::shutdownNow);
-        journal = new LoginJournal(queryExecutor, () -> timers.now().toEpochMilli());
+        userLog = new UserLog(config.data(), cluster, timers, runtime.metrics);
+        started.add("user log", userLog);
+        journal = new LoginJournal(queryExecutor, () -> timers.now().toEpochMilli(), userLog);
         outsideTraffic = new ExternalTrafficTracker(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
         hooks.addSecrets(new TurnSecrets(turnTables, options.turn(), externalRelays));

@@ -41,6 +41,7 @@ import org.trestle.auth.scram.Credentials;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.ldap.TestLdapServer;
 import org.trestle.feature.oidc.TestProvider;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.RecordingTerminal;
@@ -50,6 +51,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 import org.trestle.server.WebhookReceiver;
 import org.trestle.xmpp.component.SecretUse;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.
@@ -210,6 +212,12 @@ final class DialoguesTest {
                         new SecretUse(old, "192.0.2.1", "", true), new SecretUse(old, "192.0.2.2", "media2", false)));
                 node.cluster().rpc().register(SecretUse.SUBJECT, name -> CompletableFuture.completedFuture(uses));
             }
+            case "alice has logged in from an address with a line feed" ->
+                node.userEvents.record(
+                        Jid.of("alice@example.com/my phone"),
+                        false,
+                        UserEventListener.Kind.LOGIN,
+                        () -> "logged in from\n192.0.2.7");
             case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
             case "the pool cb1 has persistent rooms on media2" -> new FakePool(node.cluster()).addEmptyRooms("media2");

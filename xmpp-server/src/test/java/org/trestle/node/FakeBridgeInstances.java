@@ -49,7 +49,11 @@ final class FakeBridgeInstances {
         traffic.onWritten();
         traffic.onUnanswered();
         traffic.onReturned(false, "not-connected");
-        cluster.rpc().register(TrafficSummary.SUBJECT, address -> CompletableFuture.completedFuture(traffic.summary().encode()));
+        cluster.rpc()
+                .register(
+                        TrafficSummary.SUBJECT,
+                        address -> CompletableFuture.completedFuture(
+                                traffic.summary().encode()));
         connect(1, 2);
         leases.onChanged((address, lease) -> {
             if (lease.pairing().requestedSwitch() != null) {

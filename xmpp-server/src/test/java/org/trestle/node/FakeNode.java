@@ -144,6 +144,7 @@ import org.trestle.operations.sessions.FakeNodeRpc;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.operations.sessions.SessionQuery;
 import org.trestle.operations.sessions.UnresponsiveNodeSessionLister;
+import org.trestle.operations.sessions.UserLog;
 import org.trestle.operations.sites.SiteCapability;
 import org.trestle.operations.store.StoreCapability;
 import org.trestle.operations.store.StoreCommands;
@@ -180,6 +181,7 @@ import org.trestle.server.RedirectTargets;
 import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
@@ -187,6 +189,7 @@ import org.trestle.xmpp.stream.LoginListener;
  */
 final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
+    UserEventListener userEvents = UserEventListener.NONE;
     private final CountingRandom random = new CountingRandom();
     private final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
     private final Accounts accounts = new ReplicatedAccountStore(
@@ -412,6 +415,12 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 jid, role, address, role != ConnectedPeerInfo.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
     }
 
+    private UserLog userLog() {
+        UserLog log = new UserLog(data, cluster(), new FrozenTimers(), new SimpleMeterRegistry());
+        userEvents = log;
+        return log;
+    }
+
     /** Creates the session query of one node, with some refused logins on the second node. */
     private SessionQuery sessionQuery(NodeRpc node, Stream<ConnectedPeerInfo> online) {
         LoginJournal journal = new LoginJournal(
@@ -518,7 +527,11 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.parts(
                 MonitoringCapability.DECLARATION,
                 new MonitoringCapability.Parts(
-                        sessionQuery, watch, FakeJournal.of(data, cluster, new FrozenTimers()), Duration.ofSeconds(2)));
+                        sessionQuery,
+                        watch,
+                        userLog(),
+                        FakeJournal.of(data, cluster, new FrozenTimers()),
+                        Duration.ofSeconds(2)));
         fakes.parts(DomainCapability.DECLARATION, new DomainCapability.Parts(this, identities));
         fakes.parts(
                 ClockCapability.DECLARATION,

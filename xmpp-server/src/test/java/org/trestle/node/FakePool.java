@@ -52,7 +52,10 @@ final class FakePool {
     void start() {
         byte[] measured = new BridgeMeasurement(0, 12L, "192.0.2.1", null).encode();
         cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
-        cluster.rpc().register(TrafficSummary.SUBJECT, address -> CompletableFuture.completedFuture(TrafficSummary.NONE.encode()));
+        cluster.rpc()
+                .register(
+                        TrafficSummary.SUBJECT,
+                        address -> CompletableFuture.completedFuture(TrafficSummary.NONE.encode()));
         connect("media1", "192.0.2.1");
         connect("media2", "192.0.2.2");
         connect("media3-7f3a", "192.0.2.2");

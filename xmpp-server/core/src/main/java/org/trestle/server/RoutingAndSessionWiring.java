@@ -342,7 +342,8 @@ final class RoutingAndSessionWiring {
                         request -> CompletableFuture.completedFuture(
                                 ConnectorNote.encode(components.notes().all())));
         cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
-        cluster.rpc().register(TrafficSummary.SUBJECT, router.componentDelivery().traffic()::answer);
+        cluster.rpc()
+                .register(TrafficSummary.SUBJECT, router.componentDelivery().traffic()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(

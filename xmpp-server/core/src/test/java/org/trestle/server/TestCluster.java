@@ -74,6 +74,7 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.OpenedAddressStore;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UserEventListener;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Several servers in one process, with the real router, sessions and components on an in-memory log and bus, at the current feature level. */
@@ -92,6 +93,7 @@ public final class TestCluster implements AutoCloseable {
     public final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
 
     public final FakeServices services = new FakeServices();
+    public volatile UserEventListener userEvents = UserEventListener.NONE;
     public final List<Node> nodes = new CopyOnWriteArrayList<>();
 
     public TestCluster(int size) throws Exception {
@@ -353,6 +355,11 @@ public final class TestCluster implements AutoCloseable {
 
                         @Override
                         public void admitted(InetSocketAddress peer, String who, boolean secured) {}
+
+                        @Override
+                        public UserEventListener userEvents() {
+                            return userEvents;
+                        }
                     },
                     features.create()));
         }

@@ -15,7 +15,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MemberView;
 
 /**

@@ -67,7 +67,8 @@ public final class ComponentTraffic {
                 .computeIfAbsent(
                         cause,
                         first -> registry.counter(
-                                RETURNED_METER, tags.and("direction", isFromBridge ? FROM_BRIDGE : TO_BRIDGE, "cause", cause)));
+                                RETURNED_METER,
+                                tags.and("direction", isFromBridge ? FROM_BRIDGE : TO_BRIDGE, "cause", cause)));
     }
 
     public void onAnswered(long nanos) {
@@ -97,12 +98,16 @@ public final class ComponentTraffic {
     private static Map<String, Long> countsOf(Map<String, Counter> counters) {
         return counters.entrySet().stream()
                 .filter(each -> each.getValue().count() > 0)
-                .collect(Collectors.toMap(Map.Entry::getKey, each -> (long) each.getValue().count()));
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, each -> (long) each.getValue().count()));
     }
 
     /** Removes the metrics of a component that no longer exists. */
     public void unregister() {
-        Stream.of(List.of(toBridge, fromBridge, unanswered, durations), returnedToSenders.values(), returnedToBridge.values())
+        Stream.of(
+                        List.of(toBridge, fromBridge, unanswered, durations),
+                        returnedToSenders.values(),
+                        returnedToBridge.values())
                 .flatMap(Collection::stream)
                 .forEach(registry::remove);
     }

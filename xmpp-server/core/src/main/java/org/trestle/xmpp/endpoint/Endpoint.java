@@ -254,7 +254,7 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
     protected void onLogPosition(LogPosition position) {}
 
     /** Called before a stanza is written or deferred. The endpoint may deliver other stanzas ahead of it. */
-    protected void beforeDelivery(Stanza stanza) {}
+    protected void beforeDelivery(Stanza stanza, @Nullable StanzaSource source) {}
 
     /** Called when the {@link CsiQueue} has queued or discarded a stanza. */
     protected void onDeferred(Stanza stanza, StanzaOrigin origin) {}
@@ -778,10 +778,14 @@ public abstract class Endpoint implements ConnectedPeer, StreamListener, SenderS
 
     public final void end(@Nullable StreamError error) {
         if (!isClosed()) {
+            beforeEnd(error);
             closed();
             stream.close(error);
         }
     }
+
+    /** Called when this node ends the endpoint. Its stream may have closed earlier, and then never sees the error. */
+    protected void beforeEnd(@Nullable StreamError error) {}
 
     /** Marks the endpoint as closed and releases its resources. */
     @Override

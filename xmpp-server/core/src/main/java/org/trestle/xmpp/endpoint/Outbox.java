@@ -81,7 +81,7 @@ public final class Outbox {
             context.meters().queueFull();
             return Delivery.REFUSED;
         }
-        endpoint.beforeDelivery(stanza);
+        endpoint.beforeDelivery(stanza, source);
         CsiQueue deferred = queue;
         if (deferred != null) {
             if (!admission.isUnderPressure() && deferred.defer(stanza)) {

@@ -43,7 +43,9 @@ final class RecentResponseTimes {
     ResponseTimes total() {
         return Stream.of(minutes)
                 .map(minute -> new ResponseTimes(
-                        IntStream.range(0, ResponseTimes.BUCKETS).mapToObj(minute::get).toList(),
+                        IntStream.range(0, ResponseTimes.BUCKETS)
+                                .mapToObj(minute::get)
+                                .toList(),
                         minute.get(UNANSWERED),
                         minute.get(MAX_MILLIS)))
                 .reduce(ResponseTimes.NONE, ResponseTimes::plus);

@@ -53,7 +53,9 @@ public record ResponseTimes(List<Long> buckets, long unanswered, long maxMillis)
 
     ResponseTimes plus(ResponseTimes other) {
         return new ResponseTimes(
-                IntStream.range(0, BUCKETS).mapToObj(i -> buckets.get(i) + other.buckets.get(i)).toList(),
+                IntStream.range(0, BUCKETS)
+                        .mapToObj(i -> buckets.get(i) + other.buckets.get(i))
+                        .toList(),
                 unanswered + other.unanswered,
                 Math.max(maxMillis, other.maxMillis));
     }

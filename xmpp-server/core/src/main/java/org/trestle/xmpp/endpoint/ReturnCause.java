@@ -13,7 +13,12 @@ public final class ReturnCause {
 
     /** The causes that are more exact than a condition of RFC 6120, by the beginnings of their texts. */
     private static final Map<String, String> BY_TEXT = Map.of(
-            NOT_CONNECTED_TEXT, "not-connected", CONNECTION_LOST_TEXT, "connection-lost", QUEUE_FULL_TEXT, "queue-full");
+            NOT_CONNECTED_TEXT,
+            "not-connected",
+            CONNECTION_LOST_TEXT,
+            "connection-lost",
+            QUEUE_FULL_TEXT,
+            "queue-full");
 
     public static final List<String> OF_QUEUES = List.copyOf(BY_TEXT.values());
 

@@ -14,7 +14,11 @@ import org.trestle.base.io.VersionedEncoding;
  * @param returnedToBridge the component's own stanzas that went back to it, by cause
  */
 public record TrafficSummary(
-        long toBridge, long fromBridge, Map<String, Long> returned, Map<String, Long> returnedToBridge, ResponseTimes iqs) {
+        long toBridge,
+        long fromBridge,
+        Map<String, Long> returned,
+        Map<String, Long> returnedToBridge,
+        ResponseTimes iqs) {
     /** The subject of the RPC, whose request is the component's domain. */
     public static final String SUBJECT = "component-traffic";
 
@@ -55,7 +59,8 @@ public record TrafficSummary(
     public static TrafficSummary decode(byte[] bytes) {
         return ENCODING.read(
                 bytes,
-                in -> new TrafficSummary(in.readLong(), in.readLong(), readCounts(in), readCounts(in), ResponseTimes.read(in)));
+                in -> new TrafficSummary(
+                        in.readLong(), in.readLong(), readCounts(in), readCounts(in), ResponseTimes.read(in)));
     }
 
     private static Map<String, Long> readCounts(DataInputStream in) throws IOException {

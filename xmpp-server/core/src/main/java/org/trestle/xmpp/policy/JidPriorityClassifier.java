@@ -44,6 +44,11 @@ public final class JidPriorityClassifier {
         this.spaceOfGuest = spaceOfGuest;
     }
 
+    /** Returns whether an address belongs to a call bridge or a gateway. */
+    public boolean isComponent(Jid address) {
+        return isComponent.test(address.domain());
+    }
+
     /**
      * Returns the priority of an address. This reads replicated tables, so prefer {@code Endpoint.priority} when
      * routing stanzas. The address of a room or an occupant has the lowest priority, because the real sender may be an

@@ -185,8 +185,8 @@ public final class Router implements StanzaRouter {
                 this::reroute);
         carbons = new CarbonRouting(directory, hooks, delivery);
         accounts = new AccountRouter(directory, delivery, carbons, services, hooks, bounces, meters);
-        components =
-                new ComponentRouter(dependencies, presenceTracker.awaited(), link, delivery, requests, bounces, traffic, meters);
+        components = new ComponentRouter(
+                dependencies, presenceTracker.awaited(), link, delivery, requests, bounces, traffic, meters);
         dependencies
                 .handover()
                 .setRouting(new HandoverRouting(

@@ -76,6 +76,9 @@ public final class ClientSession extends Endpoint implements UserSession {
     /** Null until the session has sent a request to a component. */
     private @Nullable ComponentRequestTimer requestTimer;
 
+    /** Null until the session has exchanged presence with a call at a component. */
+    private @Nullable BridgeJoinRecorder joins;
+
     private int pings;
     private boolean discardsWaitingStanzas;
 
@@ -308,7 +311,7 @@ public final class ClientSession extends Endpoint implements UserSession {
 
     private void expireRequests() {
         if (requestTimer != null && !requestTimer.isIdle() && !isSuperseded()) {
-            requestTimer.expire(context().nanos(), isClosed(), to -> {});
+            requestTimer.expire(context().nanos(), isClosed(), to -> SessionEvents.onUnanswered(this, to));
         }
     }
 
@@ -575,16 +578,40 @@ public final class ClientSession extends Endpoint implements UserSession {
             unanswered.delivered(stanza);
         }
         if (requestTimer != null && stanza instanceof Iq answer && !answer.isRequest()) {
-            requestTimer.onAnswer(answer, source == null && answer.isError(), context().nanos());
+            requestTimer.onAnswer(
+                    answer, source == null && answer.isError(), context().nanos());
         }
         return manager.write(stanza, source, copy, origin);
     }
 
     @Override
-    protected void beforeDelivery(Stanza stanza) {
+    protected void beforeDelivery(Stanza stanza, @Nullable StanzaSource source) {
         if (pacedOutput != null) {
             pacedOutput.beforeDelivery(stanza);
         }
+        if (stanza.isError()) {
+            SessionEvents.onError(this, stanza);
+        }
+        if (stanza instanceof Presence presence && (presence.isAvailability() || presence.isError())) {
+            Jid from = presence.from();
+            if (from != null && (joins != null || endsEarlierJoin(presence, from))) {
+                joins().onReceived(presence, from, source == null);
+            }
+        }
+    }
+
+    /** Returns whether the presence removes the session from a call that it has joined on another node. */
+    private boolean endsEarlierJoin(Presence presence, Jid from) {
+        return presence.type() == Presence.Type.UNAVAILABLE
+                && presenceState.hasDirectedPresenceTo(from)
+                && BridgeJoinRecorder.isAboutCall(this, presence, from);
+    }
+
+    BridgeJoinRecorder joins() {
+        if (joins == null) {
+            joins = new BridgeJoinRecorder(this);
+        }
+        return joins;
     }
 
     @Override
@@ -713,6 +740,11 @@ public final class ClientSession extends Endpoint implements UserSession {
         } else {
             deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, "alive-" + ++pings, PING), null);
         }
+    }
+
+    @Override
+    protected void beforeEnd(@Nullable StreamError error) {
+        lifecycle.beforeEnd(error);
     }
 
     @Override

@@ -111,6 +111,12 @@ public final class SessionLifecycle {
 
     private boolean hasEndedHere;
 
+    /** Whether the session was bound or restored, so that its end is an event for the user. */
+    private boolean hasBegun;
+
+    /** Why this node ends the session; null if it does not, or if only the stream knows. */
+    private @Nullable String endCause;
+
     SessionLifecycle(ClientSession session, Sessions sessions, Phase initial) {
         this.session = session;
         this.sessions = sessions;
@@ -139,12 +145,25 @@ public final class SessionLifecycle {
 
     /** Marks the session as established, and runs the tasks that were waiting for its state to be restored. */
     public void establish() {
+        if (phase() == Phase.RESTORING && !session.isClosed()) {
+            hasBegun = true;
+            if (!session.isDetached()) {
+                SessionEvents.onResumed(session);
+            }
+        }
         step(Event.ESTABLISH);
         List<Runnable> tasks = afterRestore;
         afterRestore = null;
         if (tasks != null) {
             tasks.forEach(Runnable::run);
         }
+    }
+
+    /** Establishes a new session that has got its directory entry. */
+    public void onBound() {
+        hasBegun = true;
+        SessionEvents.onLogin(session);
+        establish();
     }
 
     /**
@@ -167,6 +186,7 @@ public final class SessionLifecycle {
     /** Called when the connection was lost before either side closed the stream. */
     void onConnectionBroken() {
         if (session.isResumable() && !session.isClosed()) {
+            SessionEvents.onDetached(session, session.stream()::endCause);
             detach();
         } else {
             session.closed();
@@ -176,6 +196,7 @@ public final class SessionLifecycle {
     /** Closes the connection with an error. The session ends too, unless it is resumable. */
     void abortConnection(StreamError error) {
         if (session.isResumable()) {
+            SessionEvents.onDetached(session, () -> SessionEvents.describe(error));
             detach();
             session.stream().abandon(error);
         } else {
@@ -189,6 +210,8 @@ public final class SessionLifecycle {
             if (session.isRestoring()) {
                 session.stream().drop();
             } else if (!session.isClosed() && !session.isDetached()) {
+                SessionEvents.onDetached(
+                        session, () -> "this node has closed it, as in a drain, a stop or a loss of quorum");
                 detach();
                 session.stream().drop();
             }
@@ -210,6 +233,7 @@ public final class SessionLifecycle {
     private void expire(int detachNumber) {
         if (session.isDetached() && detachNumber == detachCount) {
             sessions.context().meters().resumptionExpired();
+            endCause = "the client did not resume it in time";
             session.end(null);
         }
     }
@@ -218,6 +242,11 @@ public final class SessionLifecycle {
     public void attach() {
         step(Event.ATTACH);
         cancelExpiry();
+    }
+
+    /** Called when the stream of that resumption has replaced the previous one. */
+    public void onResumed() {
+        SessionEvents.onResumed(session);
     }
 
     private void cancelExpiry() {
@@ -351,9 +380,20 @@ public final class SessionLifecycle {
         return hasEndedHere;
     }
 
+    void beforeEnd(@Nullable StreamError error) {
+        if (error != null) {
+            endCause = SessionEvents.describe(error);
+        } else if (endCause == null && session.isDetached()) {
+            endCause = "this node could not keep it for a resumption";
+        }
+    }
+
     /** Called once, when the session has been closed for any reason. */
     void onClosed() {
         hasEndedHere = !isSuperseded();
+        if (hasBegun && (hasEndedHere || !session.isResumable())) {
+            SessionEvents.onEnded(session, endCause);
+        }
         if (session.isRestoring()) {
             session.runLater(this::establish); // Run the tasks that are waiting for the session to be restored.
         }

@@ -150,6 +150,9 @@ public final class SessionPresence {
             bounce(sent, notRecorded);
             return;
         }
+        if (BridgeJoinRecorder.isAboutCall(session, sent, to)) {
+            session.joins().onSent(sent, to);
+        }
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             directed.remove(to);
             session.replicateState();

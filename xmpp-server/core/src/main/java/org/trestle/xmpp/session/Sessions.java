@@ -10,6 +10,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
@@ -63,7 +64,19 @@ public final class Sessions implements AutoCloseable {
         this.subscription = cluster.directory().listen(new ClusterSessionDirectory.Listener() {
             @Override
             public void unbound(Binding binding, ClusterSessionDirectory.Cause cause) {
+                if (cause == ClusterSessionDirectory.Cause.NODE_LOST && reportsLossOf(binding.node())) {
+                    SessionEvents.onNodeLost(binding, true, cluster, context);
+                } else if (binding.waiting() && binding.node().equals(cluster.self())) {
+                    SessionEvents.onEndedWhileWaiting(binding, context);
+                }
                 onUnbound(binding, cause);
+            }
+
+            @Override
+            public void suspended(Binding before, Binding after) {
+                if (after.node().equals(cluster.self())) {
+                    SessionEvents.onNodeLost(before, false, cluster, context);
+                }
             }
         });
         this.enforcer = new RevocationEnforcer(
@@ -181,6 +194,14 @@ public final class Sessions implements AutoCloseable {
     public void unbind(FullJid jid, String session) {
         String account = jid.bareJid().toString();
         unbinds.unbind(session, () -> cluster.directory().unbind(account, jid.resource(), session));
+    }
+
+    /** Every node sees the loss of another, and the survivor with the lowest ID records it. */
+    private boolean reportsLossOf(NodeId lost) {
+        NodeId self = cluster.self();
+        return cluster.members().otherServersUp().stream()
+                .noneMatch(other -> !other.equals(lost)
+                        && (self.equals(lost) || other.value().compareTo(self.value()) < 0));
     }
 
     private void onUnbound(Binding binding, ClusterSessionDirectory.Cause cause) {

@@ -531,7 +531,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         resend();
         session.setCsiQueue(null);
         context.meters().resumed();
-
+        session.lifecycle().onResumed();
         ConferenceUrlParameters query = resumedQuery(session.query(), other.query());
         if (!query.equals(session.query())) {
             session.query(query);

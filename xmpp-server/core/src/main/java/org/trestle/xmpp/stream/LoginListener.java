@@ -44,6 +44,11 @@ public interface LoginListener {
      */
     default void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {}
 
+    /** Returns the listener for the events of sessions. */
+    default UserEventListener userEvents() {
+        return UserEventListener.NONE;
+    }
+
     /** Records that a client has created or resumed a session. */
     void admitted(InetSocketAddress peer, String address, boolean secured);
 }

@@ -44,8 +44,8 @@ final class ComponentTrafficTest {
         cluster.settle();
         TrafficSummary sum = TrafficSummary.NONE;
         for (TestCluster.Node node : cluster.nodes) {
-            sum = sum.plus(TrafficSummary.decode(TestCluster.await(
-                    node.rpc().call(node.self(), TrafficSummary.SUBJECT, BRIDGE.domain().getBytes(UTF_8)))));
+            sum = sum.plus(TrafficSummary.decode(TestCluster.await(node.rpc()
+                    .call(node.self(), TrafficSummary.SUBJECT, BRIDGE.domain().getBytes(UTF_8)))));
         }
         return sum;
     }

@@ -183,7 +183,8 @@ final class AccountRouterTest {
         RecordingRecipients recipients = new RecordingRecipients();
         RouteHooks hooks = new RouteHooks();
         RouteMeters meters = new RouteMeters(new SimpleMeterRegistry());
-        StanzaBouncer bounces = new StanzaBouncer(reply -> outcome.add(conditionOf(reply.stanza())), meters, (stanza, error) -> {});
+        StanzaBouncer bounces =
+                new StanzaBouncer(reply -> outcome.add(conditionOf(reply.stanza())), meters, (stanza, error) -> {});
         CarbonRouting carbons = new CarbonRouting(directory, hooks, recipients);
         return new AccountRouter(directory, recipients, carbons, recipients, hooks, bounces, meters);
     }

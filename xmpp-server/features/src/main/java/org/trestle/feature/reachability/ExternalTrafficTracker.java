@@ -19,6 +19,7 @@ import org.trestle.turn.relay.RelayEventListener;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * Records the latest traffic from addresses outside the firewall. There is only one entry for each kind of traffic and
@@ -93,6 +94,11 @@ public final class ExternalTrafficTracker implements RelayEventListener {
             @Override
             public void stanzaRefused(InetSocketAddress peer, @Nullable String sender, String description) {
                 next.stanzaRefused(peer, sender, description);
+            }
+
+            @Override
+            public UserEventListener userEvents() {
+                return next.userEvents();
             }
 
             @Override

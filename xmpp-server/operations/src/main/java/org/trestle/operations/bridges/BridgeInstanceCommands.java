@@ -207,7 +207,11 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOf(
-            String address, BridgeMeasurement measured, @Nullable TrafficSummary traffic, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            String address,
+            BridgeMeasurement measured,
+            @Nullable TrafficSummary traffic,
+            @Nullable RecipientBacklog lasting,
+            InactiveConnectors inactive)
             throws ConsoleException {
         Lease lease = leases.of(address);
         return new BridgeStatus(
@@ -223,7 +227,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 false,
                 null,
                 List.of(),
-                rotationOf(address), traffic);
+                rotationOf(address),
+                traffic);
     }
 
     private @Nullable OldSecretUsers rotationOf(String address) throws ConsoleException {
@@ -241,7 +246,11 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private BridgeStatus statusOfPool(
-            String address, BridgeMeasurement measured, @Nullable TrafficSummary traffic, @Nullable RecipientBacklog lasting, InactiveConnectors inactive)
+            String address,
+            BridgeMeasurement measured,
+            @Nullable TrafficSummary traffic,
+            @Nullable RecipientBacklog lasting,
+            InactiveConnectors inactive)
             throws ConsoleException {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
@@ -269,7 +278,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 true,
                 PoolOutage.of(pools, address),
                 new ProtectedRooms(pools, List.of(address)).waiting(),
-                rotationOf(address), traffic);
+                rotationOf(address),
+                traffic);
     }
 
     private static BridgeStatus.Failover failoverOf(Lease.Ending ending, @Nullable String next) {
@@ -282,7 +292,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
 
     private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
         return sumOverNodes(
-                node -> cluster.rpc().call(node, BridgeMeasurement.SUBJECT, address.getBytes(UTF_8)).thenApply(BridgeMeasurement::decode),
+                node -> cluster.rpc()
+                        .call(node, BridgeMeasurement.SUBJECT, address.getBytes(UTF_8))
+                        .thenApply(BridgeMeasurement::decode),
                 BridgeMeasurement.NONE,
                 BridgeMeasurement::plus,
                 silentNodes);
@@ -290,7 +302,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
 
     private CompletionStage<TrafficSummary> countTraffic(String address, Set<String> silentNodes) {
         return sumOverNodes(
-                node -> cluster.rpc().call(node, TrafficSummary.SUBJECT, address.getBytes(UTF_8)).thenApply(TrafficSummary::decode),
+                node -> cluster.rpc()
+                        .call(node, TrafficSummary.SUBJECT, address.getBytes(UTF_8))
+                        .thenApply(TrafficSummary::decode),
                 TrafficSummary.NONE,
                 TrafficSummary::plus,
                 silentNodes);

@@ -50,7 +50,7 @@ public record BridgeStatus(
         @Nullable PoolOutage outage,
         List<Dependent> waitingRooms,
         @Nullable OldSecretUsers rotation,
- @Nullable TrafficSummary traffic) {
+        @Nullable TrafficSummary traffic) {
     private static final int MAX_ROOM_LINES = 20;
 
     /** The calls in progress, as a drain counts them. */

@@ -41,7 +41,8 @@ final class TrafficOutput {
     }
 
     static String returned(TrafficSummary traffic) {
-        return describe(traffic.returned(), " to their senders") + ", " + describe(traffic.returnedToBridge(), " to it");
+        return describe(traffic.returned(), " to their senders") + ", "
+                + describe(traffic.returnedToBridge(), " to it");
     }
 
     private static String describe(Map<String, Long> counts, String where) {

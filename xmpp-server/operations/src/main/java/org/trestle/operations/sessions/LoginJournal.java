@@ -14,7 +14,9 @@ import org.trestle.base.log.LogRateLimiter;
 import org.trestle.base.log.RejectedRequestSummary;
 import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * Logs successful and refused logins. The time needed to record a refusal depends on earlier refusals, so it is
@@ -35,6 +37,7 @@ public final class LoginJournal implements LoginListener {
 
     private final Executor executor;
     private final LongSupplier clock;
+    private final UserEventListener userEvents;
     private final RejectedRequestTracker<LoginRefusalCause> refusals;
 
     /** Refused stanzas have their own entries, so that a flood of them displaces no refused login. */
@@ -50,6 +53,11 @@ public final class LoginJournal implements LoginListener {
      * @param clock the wall clock in milliseconds since 1970
      */
     public LoginJournal(Executor executor, LongSupplier clock) {
+        this(executor, clock, UserEventListener.NONE);
+    }
+
+    public LoginJournal(Executor executor, LongSupplier clock, UserEventListener userEvents) {
+        this.userEvents = userEvents;
         this.executor = executor;
         this.clock = clock;
         this.stanzas = new RejectedRequestTracker<>(clock, LoginRefusalCause::code, "xmpp refusals");
@@ -67,6 +75,11 @@ public final class LoginJournal implements LoginListener {
         if (line != null) {
             REFUSED.debug("{}", line);
         }
+    }
+
+    @Override
+    public UserEventListener userEvents() {
+        return userEvents;
     }
 
     @Override
@@ -90,6 +103,14 @@ public final class LoginJournal implements LoginListener {
                 String line = refusals.add(cause, peer.getHostString(), user, detail);
                 if (line != null) {
                     REFUSED.warn("{}", line);
+                    Jid claimed = user == null ? null : Jid.parse(user);
+                    if (claimed != null && claimed.local() != null) {
+                        userEvents.record(
+                                claimed,
+                                true,
+                                UserEventListener.Kind.REFUSED_LOGIN,
+                                () -> "a login from " + peer.getHostString() + " was refused: " + cause.code());
+                    }
                 }
             });
         } catch (RejectedExecutionException flood) {

@@ -169,7 +169,9 @@ final class ComponentQueue {
 
     /** Appends a stanza, and sends it unless it has to wait. Returns it to its sender if there is no room. */
     void add(Envelope envelope) {
-        if (envelope.stanza() instanceof Iq iq && envelope.hops() == 0 && envelope.source() instanceof ClientSession sender) {
+        if (envelope.stanza() instanceof Iq iq
+                && envelope.hops() == 0
+                && envelope.source() instanceof ClientSession sender) {
             sender.timeRequest(iq, traffic);
         }
         removeConfirmed();

@@ -306,7 +306,7 @@ final class ResourceBinder {
                 session.closed();
                 resolveConflict(claim, jid);
             } else {
-                session.lifecycle().establish();
+                session.lifecycle().onBound();
                 if (!claim.isRandom) {
                     session.continueOrderAfterLogin(replaced);
                 }

@@ -1,8 +1,12 @@
 package org.trestle.operations.diagnostics.monitoring;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
-import org.trestle.auth.accounts.Accounts;
+import org.trestle.admin.capability.NodeContext;
+import org.trestle.operations.sessions.ClusterQueryResult;
+import org.trestle.operations.sessions.UserLog;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -16,11 +20,13 @@ public final class ActivityCommands implements Subsystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final ActivityMonitor monitor;
-    private final Accounts accounts;
+    private final UserLog userLog;
+    private final NodeContext node;
 
-    public ActivityCommands(ActivityMonitor monitor, Accounts accounts) {
+    public ActivityCommands(ActivityMonitor monitor, UserLog userLog, NodeContext node) {
         this.monitor = monitor;
-        this.accounts = accounts;
+        this.userLog = userLog;
+        this.node = node;
     }
 
     @Override
@@ -38,7 +44,7 @@ public final class ActivityCommands implements Subsystem {
                         (commands, request) -> new ActivityReport.Loads(
                                 Await.done(commands.monitor.loads(), TIMEOUT),
                                 commands.monitor.bridgeLocations(),
-                                commands.accounts.size())),
+                                commands.node.accounts().size())),
                 CommandDefinition.readOnly(
                         "xmpp rates",
                         "[--last TIME]",
@@ -47,10 +53,54 @@ public final class ActivityCommands implements Subsystem {
                         ActivityCommands::rates),
                 CommandDefinition.readOnly(
                         "xmpp log",
-                        "",
-                        "shows the last lines of the logs of all nodes, the latest first",
+                        "[<jid>] [--since TIME] [--until TIME]",
+                        "shows the last lines of the logs of all nodes, the latest first; jid: searches the last 7 days for a user's logins, ended sessions, calls at bridges and returned stanzas",
                         ActivityReport.LOG,
-                        (commands, request) -> Await.done(commands.monitor.log(), TIMEOUT)));
+                        ActivityCommands::log));
+    }
+
+    private ActivityReport.Log log(ConsoleRequest request) throws ConsoleException {
+        Instant since = time(request, "--since", Instant.MIN);
+        Instant until = time(request, "--until", Instant.MAX);
+        if (since.isAfter(until)) {
+            throw new ConsoleException("--since is later than --until; both are in UTC");
+        }
+        if (!request.arguments().isEmpty()) {
+            return logOf(user(request.argument(0)), since, until);
+        }
+        return new ActivityReport.Log(
+                Await.done(monitor.log(), TIMEOUT).stream()
+                        .filter(line -> !line.at().isBefore(since) && !line.at().isAfter(until))
+                        .toList(),
+                null,
+                List.of(),
+                false);
+    }
+
+    private Instant time(ConsoleRequest request, String option, Instant fallback) throws ConsoleException {
+        String text = request.option(option);
+        return text == null
+                ? fallback
+                : TimeArgument.parseInstant(text, node.timers().now());
+    }
+
+    private static Jid user(String typed) throws ConsoleException {
+        Jid user = Jid.parse(typed);
+        if (user == null || user.local() == null) {
+            throw new ConsoleException("\"" + typed + "\" is not the JID of a user, such as alice@example.com");
+        }
+        return user.bare();
+    }
+
+    private ActivityReport.Log logOf(Jid user, Instant since, Instant until) throws ConsoleException {
+        ClusterQueryResult<UserLog.Event> found = Await.done(userLog.search(user, since, until), Await.CHANGE_TIMEOUT);
+        return new ActivityReport.Log(
+                found.found().stream()
+                        .map(event -> new RecentLogLine(event.at(), event.node(), "info", event.kind(), event.text()))
+                        .toList(),
+                user,
+                found.unresponsive(),
+                found.total() > found.found().size());
     }
 
     private ActivityRange rates(ConsoleRequest request) throws ConsoleException {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator.Location;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -74,12 +75,40 @@ final class ActivityReport {
             .with("source", OutputSchema.TEXT, RecentLogLine::source)
             .with("message", OutputSchema.TEXT, RecentLogLine::message);
 
-    static final OutputFields<List<RecentLogLine>> LOG = OutputFields.lines(
-            "lines",
-            LINE,
-            line -> line.at() + "  " + line.node() + "  " + line.level() + "  " + line.source() + "  "
-                    + TerminalEscaper.of(line.message()),
-            "nothing was logged since the nodes started");
+    /**
+     * @param user null for the ordinary log
+     * @param hasMore whether earlier lines were left out
+     */
+    record Log(List<RecentLogLine> lines, @Nullable Jid user, List<String> unresponsive, boolean hasMore) {
+        private String text() {
+            StringBuilder text = new StringBuilder();
+            for (RecentLogLine line : lines) {
+                text.append(line.at() + "  " + line.node() + "  " + (user == null ? line.level() + "  " : "")
+                        + line.source() + "  " + TerminalEscaper.of(line.message()) + "\n");
+            }
+            if (lines.isEmpty()) {
+                text.append(
+                        user == null
+                                ? "nothing was logged since the nodes started\n"
+                                : "no events of " + user + " were found\n");
+            }
+            if (hasMore) {
+                text.append("for earlier events, add --until "
+                        + lines.get(lines.size() - 1).at() + "\n");
+            }
+            unresponsive.forEach(node -> text.append(node + " did not answer, so its events are missing\n"));
+            return text.toString();
+        }
+    }
+
+    static final OutputFields<Log> LOG = OutputFields.<Log>of()
+            .with("lines", OutputSchema.list(LINE), Log::lines)
+            .optional("more", OutputSchema.FLAG, log -> log.hasMore ? true : null)
+            .optional(
+                    "unresponsive",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    log -> log.unresponsive.isEmpty() ? null : log.unresponsive)
+            .withText(Log::text);
 
     private ActivityReport() {}
 

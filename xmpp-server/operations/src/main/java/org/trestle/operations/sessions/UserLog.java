@@ -1,0 +1,232 @@
+package org.trestle.operations.sessions;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.base.budget.KeyedRateLimiter;
+import org.trestle.base.budget.LimitedRate;
+import org.trestle.base.budget.RateLimit;
+import org.trestle.base.text.TerminalEscaper;
+import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
+import org.trestle.xmpp.stream.UserEventListener;
+
+/**
+ * Writes the events of this node's users to files in the data directory, and searches those of all nodes. The ordinary log
+ * cannot serve for this, because a node cannot read its standard output back. Thread-safe.
+ */
+public final class UserLog implements UserEventListener, AutoCloseable {
+    public static final LimitedRate USER_EVENTS = new LimitedRate(
+                    "user-log-events",
+                    new RateLimit(100, Duration.ofHours(1)),
+                    "Events of one kind in the user log, per account",
+                    "The event is omitted, and a line says so.")
+            .withoutAlarm();
+
+    /** The most events in the result of a search. */
+    private static final int MAX_RESULTS = 500;
+
+    private static final String SUBJECT = "user-log";
+    private static final String DIRECTORY = "user-log";
+    private static final long MAX_HOUR_BYTES = 8 << 20;
+    private static final int MAX_TEXT_CHARS = 300;
+    private static final int MAX_RESOURCE_CHARS = 64;
+
+    /** The loss of a node causes an event for each of its sessions at once. */
+    private static final int MAX_QUEUED_EVENTS = 20_000;
+
+    private static final RateLimit OMISSION_NOTICES = RateLimit.oneEvery(Duration.ofMinutes(10), 1);
+    private static final Duration PRUNE_INTERVAL = Duration.ofMinutes(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(4);
+
+    /** This is shorter than the timeout of the RPC. */
+    private static final Duration SEARCH_TIME = Duration.ofSeconds(12);
+
+    public record Event(Instant at, String node, String kind, String text) {}
+
+    private record Queued(UserLogFiles.Line line, boolean isAnonymous) {}
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final UserLogFiles files;
+    private final BackgroundTaskHealth health;
+    private final KeyedRateLimiter rate;
+    private final KeyedRateLimiter notices;
+    private final ExecutorService writer = BoundedExecutors.create("user-log", 1, 8);
+    private final ExecutorService searcher = BoundedExecutors.create("user-log-search", 1, 4);
+    private final BlockingQueue<Queued> queue = new LinkedBlockingQueue<>(MAX_QUEUED_EVENTS);
+    private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
+    private final AtomicLong lost = new AtomicLong();
+    private volatile boolean closed;
+
+    public UserLog(Path data, Cluster cluster, Timers timers, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.timers = timers;
+        files = new UserLogFiles(data.resolve(DIRECTORY), MAX_HOUR_BYTES);
+        health = new BackgroundTaskHealth("user-log", registry);
+        rate = new KeyedRateLimiter(USER_EVENTS, timers::nanos);
+        notices = new KeyedRateLimiter(OMISSION_NOTICES, timers::nanos);
+        cluster.rpc().register(SUBJECT, this::answer);
+        timers.after(PRUNE_INTERVAL, this::schedulePruning);
+    }
+
+    @Override
+    public void record(Jid user, boolean isAnonymous, Kind kind, Supplier<String> text) {
+        String account = user.bare().toString();
+        String key = kind.name() + " " + account;
+        String description;
+        if (rate.tryAcquire(key)) {
+            String resource = user.resource();
+            String event = text.get();
+            description =
+                    (resource == null ? "" : "session " + TerminalEscaper.quoted(resource, MAX_RESOURCE_CHARS) + " ")
+                            + TerminalEscaper.of(
+                                    event.length() > MAX_TEXT_CHARS ? event.substring(0, MAX_TEXT_CHARS) + "…" : event);
+        } else if (notices.tryAcquire(key)) {
+            description = "some events of this kind are omitted for a while, because there are too many";
+        } else {
+            return;
+        }
+        if (!queue.offer(
+                new Queued(new UserLogFiles.Line(timers.now(), account, kind.label(), description), isAnonymous))) {
+            lost.incrementAndGet();
+        }
+        if (isWriteScheduled.compareAndSet(false, true)) {
+            BoundedExecutors.supply(writer, this::writeQueued)
+                    .exceptionally(rejected -> isWriteScheduled.getAndSet(false));
+        }
+    }
+
+    /** Runs on the writer's thread, and returns whether it has succeeded. */
+    private boolean writeQueued() {
+        isWriteScheduled.set(false);
+        long omitted = lost.getAndSet(0);
+        try {
+            if (omitted > 0) {
+                files.append(
+                        UserLogFiles.Line.omission(
+                                timers.now(), "this node could not write at least " + omitted + " events"),
+                        false);
+            }
+            for (int left = queue.size(); left > 0; left--) {
+                Queued next = queue.remove();
+                files.append(next.line, next.isAnonymous);
+            }
+            files.flush();
+            health.succeeded();
+            return true;
+        } catch (IOException failure) {
+            lost.addAndGet(omitted + 1);
+            health.failed(failure);
+            return false;
+        }
+    }
+
+    private void schedulePruning() {
+        if (!closed) {
+            timers.after(PRUNE_INTERVAL, this::schedulePruning);
+            health.watch(BoundedExecutors.supply(writer, () -> {
+                try {
+                    files.prune(timers.confirmedNow());
+                    return true;
+                } catch (IOException failure) {
+                    throw new UncheckedIOException(failure);
+                }
+            }));
+        }
+    }
+
+    private CompletionStage<byte[]> answer(byte[] request) {
+        List<String> fields = StringRowJsonCodec.decode(request).get(0);
+        long deadline = timers.nanos() + SEARCH_TIME.toNanos();
+        // The write comes first, so that the search finds the events that are still queued.
+        return BoundedExecutors.supply(writer, this::writeQueued)
+                .thenCompose(written -> BoundedExecutors.supply(searcher, () -> {
+                    try {
+                        return StringRowJsonCodec.encode(files
+                                .search(
+                                        fields.get(0),
+                                        Instant.parse(fields.get(1)),
+                                        Instant.parse(fields.get(2)),
+                                        MAX_RESULTS + 1,
+                                        () -> timers.nanos() - deadline < 0)
+                                .stream()
+                                .map(line -> List.of(line.at().toString(), line.kind(), line.text()))
+                                .toList());
+                    } catch (IOException failure) {
+                        throw new UncheckedIOException(failure);
+                    }
+                }));
+    }
+
+    /** Returns a user's events on all nodes, the latest first. The total exceeds their number if earlier ones exist. */
+    public CompletionStage<ClusterQueryResult<Event>> search(Jid user, Instant since, Instant until) {
+        byte[] request =
+                StringRowJsonCodec.encode(List.of(List.of(user.bare().toString(), since.toString(), until.toString())));
+        List<ClusterStatus.Peer> members = cluster.status().servers();
+        Set<String> unresponsive = new ConcurrentSkipListSet<>();
+        CompletionStage<Stream<Event>> all = CompletableFuture.completedFuture(Stream.empty());
+        for (ClusterStatus.Peer member : members) {
+            String node = ClusterQuery.name(member, members);
+            CompletionStage<Stream<Event>> ofNode = cluster.rpc()
+                    .callBulk(member.id(), SUBJECT, request)
+                    .thenApply(reply -> StringRowJsonCodec.decode(reply).stream()
+                            .map(row -> new Event(Instant.parse(row.get(0)), node, row.get(1), row.get(2))))
+                    .exceptionally(failed -> {
+                        unresponsive.add(node);
+                        return Stream.empty();
+                    });
+            all = all.thenCombine(ofNode, Stream::concat);
+        }
+        return all.thenApply(events -> {
+            List<Event> found =
+                    events.sorted(Comparator.comparing(Event::at).reversed()).toList();
+            return new ClusterQueryResult<>(
+                    found.size(), found.stream().limit(MAX_RESULTS).toList(), List.copyOf(unresponsive));
+        });
+    }
+
+    /** Writes the queued events. It blocks for a short time at most. */
+    @Override
+    public void close() {
+        closed = true;
+        BoundedExecutors.supply(writer, () -> {
+            writeQueued();
+            try {
+                files.close();
+            } catch (IOException failure) {
+                health.failed(failure);
+            }
+            return true;
+        });
+        writer.shutdown();
+        try {
+            writer.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
