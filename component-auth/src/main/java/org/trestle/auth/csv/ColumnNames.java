@@ -29,6 +29,9 @@ public final class ColumnNames {
             address, email, mail, email address, mail address, primary email, adresse, e-mail-adresse, courriel,
             adresse e-mail, correo, correo electrónico, البريد الإلكتروني, البريد الالكتروني, ایمیل, 電子郵件, 邮箱""");
 
+    /** The console's own label for a JID. Unlike the other names in {@link #MAIL}, it does not speak of mail. */
+    static final Set<String> PLAIN_ADDRESS = names("address, adresse");
+
     /** The names of a column of login names, which need not have a domain. */
     static final Set<String> LOGIN = Stream.concat(
                     USER.stream(),

@@ -70,6 +70,8 @@ final class ImportAmbiguityTest {
                 "Email,JID,Password~al@x,bob@x,one",
                 "Username,Email,Password~bob,bob@x,one",
                 "Person,Password~bob@x,one",
+                "address,password~bob,one",
+                "Address,Email,Password~Oslo,bob@x,one",
                 "Password hint,Email,Initial password~Sales,bob@x,one",
                 "First Name [Required],Email Address [Required],Password [Required]~Bob,bob@x,one",
                 "version:v1.0~User name [userPrincipalName] Required,Initial password [passwordProfile] Required~bob@x,one",
