@@ -348,6 +348,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         new BridgeLoginRecoveryTracker(callBridges, directory, Instant::now),
                         zones.resolver(() -> changes.current().dns()),
                         new ClusterQuery(cluster),
+                        5223,
                         Runnable::run),
                 host -> certified.test(host));
     }

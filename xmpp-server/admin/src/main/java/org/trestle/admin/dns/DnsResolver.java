@@ -109,6 +109,12 @@ public final class DnsResolver {
         return hostResolvers.get();
     }
 
+    /** Returns whether the operator has given this node a forward zone or a record. */
+    public boolean hasLocalSettings() {
+        LocalDnsSettings settings = state.get();
+        return !settings.zones().isEmpty() || !settings.records().isEmpty();
+    }
+
     /** Returns the servers to query for this name. */
     public List<InetSocketAddress> servers(Name name) {
         List<LocalDnsSettings.Zone> around = state.get().zones().stream()

@@ -162,6 +162,10 @@ public final class ClusterDnsTopologyProvider {
         }
     }
 
+    boolean needsRecords(DnsResolver resolver) {
+        return LoopbackCluster.addresses(cluster, resolver).isEmpty();
+    }
+
     /** Returns the error that explains why there is no topology. */
     ConsoleException missingDomain() {
         return ReadBarrier.missingDomain(cluster);

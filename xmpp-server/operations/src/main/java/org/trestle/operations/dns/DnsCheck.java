@@ -109,6 +109,10 @@ public final class DnsCheck {
     }
 
     private CompletionStage<List<DiagnosticFinding>> found(ClusterTopology topology) {
+        if (!topologySource.needsRecords(resolver)) {
+            return CompletableFuture.completedFuture(
+                    List.of(DiagnosticFinding.verified(Layer.NAMES, Set.of(), LoopbackCluster.NEEDS_NO_RECORDS)));
+        }
         List<Name> otherHosts = new ArrayList<>(AddressRecordLinter.relayHosts(topology));
         links.candidates(topology).forEach(host -> otherHosts.add(DnsReply.name(host)));
         return SrvRepliesByResolver.of(resolver, ExpectedRecords.services(topology), otherHosts)
@@ -165,10 +169,12 @@ public final class DnsCheck {
         Arrays.stream(HealthCheckCategory.values())
                 .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
-        boolean isProblem = CheckOutcome.ofJsonName(row.get(3)) == CheckOutcome.FAILED;
-        if (!isProblem) {
-            return DiagnosticFinding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
+        CheckOutcome outcome = CheckOutcome.ofJsonName(row.get(3));
+        if (outcome == CheckOutcome.FAILED) {
+            return new DiagnosticFinding(Layer.NAMES, stops, row.get(1), row.get(2));
         }
-        return new DiagnosticFinding(Layer.NAMES, stops, row.get(1), row.get(2));
+        return outcome == CheckOutcome.VERIFIED
+                ? DiagnosticFinding.verified(Layer.NAMES, Set.of(), row.get(1))
+                : DiagnosticFinding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
     }
 }

@@ -294,7 +294,7 @@ public final class DnsCommands implements Subsystem {
                     .forEach(line ->
                             text.append("  ").append(TerminalEscaper.of(line)).append('\n'));
         }
-        if (report.isOk()) {
+        if (report.isOk() && report.seen().isEmpty()) {
             text.append(
                     "SUCCESS: every resolver of every node returns the records that clients and call bridges need\n");
         }

@@ -1,5 +1,7 @@
 package org.trestle.operations.diagnostics.probe;
 
+import org.trestle.runtime.console.ReportedConnections;
+import org.trestle.operations.dns.LoopbackCluster;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,6 +70,7 @@ public final class BridgeProbe {
             BridgeLoginRecoveryTracker settled,
             DnsResolver resolver,
             ClusterQuery everyone,
+            int componentPort,
             Executor threads) {}
 
     public BridgeProbe(Parts parts) {
@@ -105,7 +108,7 @@ public final class BridgeProbe {
         }
         String ascii = IdnConverter.host(domain);
         String jid = ComponentAddresses.of(bridge.name(), domain);
-        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+        return targets(ascii)
                 .thenCompose(places -> probeAddresses(jid, ascii, places))
                 .thenCombine(leader(), (steps, leader) -> {
                     steps.add(secret(jid, bridge));
@@ -125,12 +128,22 @@ public final class BridgeProbe {
             return CompletableFuture.completedFuture(List.of());
         }
         String ascii = IdnConverter.host(domain);
-        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+        return targets(ascii)
                 .thenCompose(places ->
                         probeAddresses(ComponentAddresses.of(known.get(0).name(), domain), ascii, places))
                 .thenApply(steps -> steps.stream()
                         .filter(step -> !step.success() && step.name().equals(ProbeStep.CERTIFICATE))
                         .toList());
+    }
+
+    /** Returns where a call bridge would connect. One that is given a loopback address expects a certificate for the domain. */
+    private CompletionStage<SrvTargets> targets(String domain) {
+        List<Target> local = LoopbackCluster.addresses(parts.cluster(), parts.resolver()).stream()
+                .map(address -> new Target(domain, parts.componentPort(), List.of(address)))
+                .toList();
+        return local.isEmpty()
+                ? SrvTargets.of(parts.resolver(), SERVICE + domain)
+                : CompletableFuture.completedFuture(new SrvTargets(LoopbackCluster.NEEDS_NO_RECORDS, local, true));
     }
 
     /** Returns whether any call bridge is connected to any node. */
@@ -202,7 +215,7 @@ public final class BridgeProbe {
      */
     private ProbeStep secret(String jid, CallBridge bridge) {
         String known = "this node knows the secret " + bridge.fingerprint();
-        boolean isConnected = !parts.cluster().directory().attachments(jid).isEmpty();
+        boolean isConnected = !new ReportedConnections(parts.cluster()).attachments(jid).isEmpty();
         String refused = isConnected ? null : refused(bridge.name(), jid);
         if (refused != null) {
             return ProbeStep.failed("secret", known + ", and the call bridge was refused here: " + refused);
