@@ -1,16 +1,34 @@
 // The client for the node's HTTP API, which runs console commands.
+import {english, qualifyCommands} from '../shared/components.js';
+import {t} from '../shared/i18n.js';
 import {prepareLogin} from '../shared/logout.js';
 
 /** A failed request. */
 export class ApiError extends Error {
   /**
-   * @param {string} command
+   * @param {string} message the node's explanation, in English; empty if it has none for the operator
    * @param {number} status the HTTP status, or 0 if the node did not respond
+   * @param {boolean} [isPreview] whether the command has only shown what it would change
    */
-  constructor(command, status) {
-    super(command);
+  constructor(message, status, isPreview = false) {
+    super(message);
     this.status = status;
+    this.isPreview = isPreview;
   }
+}
+
+/**
+ * Returns the explanation of a failure. The text of an exception goes to the browser's console, and never to the page.
+ * @param {unknown} error
+ * @param {string} [noResponse] the explanation if the node did not respond
+ */
+export function explain(error, noResponse = t('load.no-response')) {
+  if (!(error instanceof ApiError)) {
+    console.error(error);
+    return t('page.failed');
+  }
+  if (error.status === 0) return noResponse;
+  return error.message ? english(qualifyCommands(error.message)) : t('load.unexplained', {status: error.status});
 }
 
 const TIMEOUT_MILLIS = 15_000;
@@ -33,6 +51,12 @@ const notes = new WeakMap();
 export const notesOf = (result) => notes.get(result) ?? [];
 
 /**
+ * Returns whether a result is only what a node without a quorum last knew.
+ * @param {any} result
+ */
+export const isLastKnown = (result) => notesOf(result).some((note) => note.startsWith('this node has no quorum'));
+
+/**
  * Attaches the warnings of a result to a value that was derived from it.
  * @template {object} T
  * @param {any} result
@@ -52,17 +76,18 @@ async function request(path, options = {}) {
   let response;
   try {
     response = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT_MILLIS), headers: CSRF_HEADER, ...options});
-  } catch (failure) {
-    throw new ApiError(String(failure), 0);
+  } catch {
+    throw new ApiError('', 0);
   }
-  const result = await response.json().catch((parseError) => {
-    if (response.ok) throw new ApiError(String(parseError), 0); // The response was truncated.
+  const result = await response.json().catch(() => {
+    if (response.ok) throw new ApiError('', 0); // The response was truncated.
     return {};
   });
-  if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: response.headers.get(REASON_HEADER) ?? 'expired'}));
-  if (result.success === false && result.error) throw new ApiError(result.error, response.status);
+  const reason = response.headers.get(REASON_HEADER);
+  if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: reason ?? 'expired'}));
+  if (result.success === false && result.error) throw new ApiError(result.code === 'internal' ? '' : result.error, response.status, reason === 'preview');
   // A check that finds a problem returns an error status with a normal result.
-  if (!response.ok && Object.keys(result).length === 0) throw new ApiError(response.statusText || `HTTP ${response.status}`, response.status);
+  if (!response.ok && Object.keys(result).length === 0) throw new ApiError('', response.status);
   notes.set(result, response.headers.get('x-trestle-note')?.split(',').map((note) => decodeURIComponent(note.trim())) ?? []);
   return result;
 }
@@ -118,6 +143,8 @@ export async function fileContent(file) {
 
 /** Whether the logged-in user has read-only access. */
 export let readOnly = false;
+/** The name or the address of the logged-in user. */
+export let ownAccount = '';
 
 /**
  * @typedef {{user: string, role: 'admin' | 'audit' | 'api', note?: string}} Person
@@ -125,6 +152,7 @@ export let readOnly = false;
  */
 function rememberRole(person) {
   readOnly = person.role === 'audit';
+  ownAccount = person.user;
   return person;
 }
 
@@ -142,6 +170,8 @@ export async function logIn(user, password) {
   prepareLogin();
   return rememberRole(await post(LOGIN, {user, password}));
 }
+
+export const fetchCommands = () => request('/commands.json');
 
 /** Fetches the relays and a short-lived credential for them. */
 export const fetchRelays = () => request('/api/relays');

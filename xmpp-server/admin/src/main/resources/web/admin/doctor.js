@@ -2,7 +2,7 @@
 import {el, fill} from '../shared/dom.js';
 import {commandLine, english, qualifyCommands, statusBadge} from '../shared/components.js';
 import {formatList, formatTime, t} from '../shared/i18n.js';
-import {query} from './api.js';
+import {explain, query} from './api.js';
 import {fieldOf, commandDefinitions} from './commands/definitions.js';
 
 /**
@@ -30,11 +30,11 @@ export async function showDoctor(page, signal) {
     fill(timestamp, t('doctor.running'));
     if (!answer.childElementCount) fill(answer, el('h1', {class: 'headline rest', tabindex: '-1'}, t('doctor.running')));
     try {
-      const [report, definitions] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions()]);
+      const [report, definitions] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions().catch(() => [])]);
       if (!signal.aborted) fill(answer, ...verdict(report, definitions));
     } catch (error) {
       if (!signal.aborted) {
-        fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.unavailable')), el('p', {class: 'lead'}, english(/** @type {Error} */ (error).message)));
+        fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.unavailable')), el('p', {class: 'lead'}, explain(error)));
       }
     } finally {
       fill(timestamp, t('as-of', {time: formatTime(Date.now())}));

@@ -1,9 +1,10 @@
 // The login form and its error messages.
+import {relayCheckLink} from '../guest/relay-check-link.js';
 import {el, fill, svg} from '../shared/dom.js';
-import {brand, commandLine, english, toast} from '../shared/components.js';
+import {brand, commandLine, toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
 import {loadSsoSession, ssoUrl} from '../shared/sso.js';
-import {logIn, ApiError} from './api.js';
+import {ApiError, explain, logIn} from './api.js';
 
 /** The message key for each HTTP status. */
 const REFUSED = /** @type {Record<number, string>} */ ({
@@ -12,9 +13,10 @@ const REFUSED = /** @type {Record<number, string>} */ ({
 /**
  * Shows the form, and calls `then` after a successful login.
  * @param {HTMLElement} page
- * @param {{ended?: string, then: () => void}} options `ended` is the server's keyword for why a session has just ended
+ * @param {{ended?: string, purpose?: string, then: () => void}} options `ended` is the server's keyword for why a session has just ended;
+ *     `purpose` says why another page than the console needs a login
  */
-export function showLogin(page, {ended, then}) {
+export function showLogin(page, {ended, purpose, then}) {
   document.title = `${t('login')} · Trestle`;
   const name = el('input', {id: 'name', name: 'user', autocomplete: 'username', autocapitalize: 'none', spellcheck: 'false',
     required: true, 'aria-describedby': 'name-hint'});
@@ -41,8 +43,7 @@ export function showLogin(page, {ended, then}) {
       if (note) toast(t('login.here'));
     } catch (error) {
       const status = error instanceof ApiError ? error.status : 0;
-      const words = /** @type {Error} */ (error).message;
-      fill(errorMessage, REFUSED[status] ? t(REFUSED[status]) : words, status === 403 && el('p', {}, english(words)));
+      fill(errorMessage, REFUSED[status] ? t(REFUSED[status]) : explain(error), status === 403 && el('p', {}, explain(error)));
       if (status === 401) password.setAttribute('aria-invalid', 'true');
       password.select();
     } finally {
@@ -56,6 +57,7 @@ export function showLogin(page, {ended, then}) {
       el('div', {class: 'under'}, steel(),
         el('form', {class: 'hang', onsubmit: submit},
           el('h1', {class: 'unseen'}, t('login')),
+          purpose && el('p', {}, purpose),
           ended && el('div', {class: 'notice rest', role: 'status'},
             el('h2', {class: 'sign'}, t('login.ended')), el('p', {class: 'small'}, t(`login.ended.${ended}`))),
           el('div', {class: 'field'}, el('label', {for: 'name'}, t('login.name')), name,
@@ -63,7 +65,7 @@ export function showLogin(page, {ended, then}) {
           el('div', {class: 'field'}, el('label', {for: 'password'}, t('login.password')), password, errorMessage),
           submitButton,
           el('details', {class: 'small'}, el('summary', {}, t('login.none')), el('p', {}, t('login.none.why')), commandLine('trestle user add admin admin')),
-          el('nav', {class: 'links', 'aria-label': t('for-guests')}, el('a', {href: '/join'}, t('join')), el('a', {href: '/relay-check'}, t('check-network')))))));
+          el('nav', {class: 'links', 'aria-label': t('for-guests')}, el('a', {href: '/join'}, t('join')), !purpose && relayCheckLink())))));
   name.focus();
 }
 

@@ -105,7 +105,7 @@ async function show() {
   } catch (error) {
     // The scripts of a view are fetched when it is opened, and the node may be down by then.
     fill(page, el('div', {class: 'sheet wide'}, el('p', {class: 'notice stop', role: 'alert'}, t('page.failed'))));
-    throw error;
+    console.error(error);
   }
 }
 

@@ -7,6 +7,7 @@ import {KINDS} from './local-media.js';
 import {leaveOrHandOver} from './moderation.js';
 import {showNotices} from './notices.js';
 import {admissionButtons, identityMark} from './people-view.js';
+import {guardReload} from './reload-guard.js';
 import {listenForShortcuts, shortcutHelp} from './shortcuts.js';
 import {SidePanel} from './side-panel.js';
 import {Speakers} from './speakers.js';
@@ -71,6 +72,7 @@ export class CallView {
       el('footer', {class: 'controls'}, microphone, camera, screen, this.#hand, settings, button('leave', t('join.leave'), () => leaveOrHandOver(call, leave)))));
     title.focus();
     keepScreenAwake(signal);
+    guardReload(call.client, signal);
     for (const source of [call, sound, this.#speakers]) source.addEventListener('change', () => this.#update(), {signal});
     for (const type of ['click', 'keydown']) addEventListener(type, () => this.#speakers.unblock(), {signal});
     this.#update();

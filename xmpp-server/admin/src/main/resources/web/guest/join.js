@@ -3,6 +3,7 @@ import {pageHeader, showBackground} from './branding.js';
 import {showJoinForm} from './join-form.js';
 import {trimPunctuation} from './links.js';
 import {LocalMedia} from './local-media.js';
+import {relayCheckLink} from './relay-check-link.js';
 import {addressOf, currentLogin, forgetSignIn, keepSignIn, onSignOutElsewhere, passwordLogin, verifySignIn} from './sign-in.js';
 import {chatHistory, loadIntent, prefer, preferences, saveIntent, stay, typedCallId} from './storage.js';
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
@@ -195,7 +196,7 @@ function showFailure(cause, number, again) {
   own.setPhase('idle');
   if (reason === 'link' || reason === 'revoked') formValues.secret = ''; // The form then asks for the call ID and the passcode.
   const title = el('h1', {tabindex: '-1'}, t(`join.not.${reason}`));
-  const checkLink = NETWORK_CAUSES.includes(reason) && relayCheckLink();
+  const checkLink = NETWORK_CAUSES.includes(reason) && relayCheckLink('button');
   fill(page, pageHeader(policy), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${reason}.why`))),
     el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: again}, t('join.again')),
@@ -204,16 +205,6 @@ function showFailure(cause, number, again) {
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
       el('button', {class: 'button little', type: 'button', onclick: () => copy(number)}, t('copy')))));
   title.focus();
-}
-
-/**
- * Returns a link to the relay check that removes itself if that page is not served, as on an edge.
- * @returns {HTMLElement}
- */
-function relayCheckLink() {
-  const link = el('a', {class: 'button', href: '/relay-check'}, t('check-network'));
-  fetch('/relay-check').then(response => response.ok || link.remove(), () => link.remove());
-  return link;
 }
 
 own.addEventListener('change', () => saveIntent(own, Boolean(call)));

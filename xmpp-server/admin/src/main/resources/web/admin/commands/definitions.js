@@ -1,6 +1,6 @@
 // The console commands as `help --json` describes them: their parameters and command-line syntax.
 
-import {readOnly} from '../api.js';
+import {fetchCommands, readOnly} from '../api.js';
 
 /**
  * @typedef {object} Parameter
@@ -18,13 +18,13 @@ import {readOnly} from '../api.js';
  * @property {Parameter[]} options
  */
 
-/** @type {Promise<CommandDefinition[]> | null} */
-let cached = null;
+/** @type {CommandDefinition[]} */
+let cached = [];
 
 /** Returns the commands that the user may run. The list is fetched once per page load. */
 export async function commandDefinitions() {
-  cached ??= fetch('/commands.json').then(async (answer) => /** @type {CommandDefinition[]} */ ((await answer.json()).commands));
-  return (await cached).filter((definition) => definition.right === 'look' || !readOnly);
+  if (!cached.length) cached = (await fetchCommands()).commands;
+  return cached.filter((definition) => definition.right === 'look' || !readOnly);
 }
 
 /** @param {Parameter} parameter */

@@ -20,12 +20,12 @@ export function bridges(data) {
     return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('trestle bridge init'))];
   }
   const rows = placements.map(({jid, nodes, pool}) => {
+    if (!isServing(data)) return [el('bdi', {class: 'mono'}, jid), '–', statusBadge('rest', t('bridge.unknown')), '–'];
     const active = pool ? nodes.length : 1;
     const hasOutage = data.alarms.some(({type, about}) => type === 'xmppPoolUnavailable' && about === jid);
     const lastRefusal = nodes.length ? undefined : refusal(data, jid);
     return [el('bdi', {class: 'mono'}, jid), nodes.slice(0, active).join(', ') || '–',
-      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.disconnected'))
-        : hasOutage && !lastRefusal ? statusBadge('stop', t('bridge.no-new-calls')) : nodes.length ? statusBadge('well', t('bridge.connected'))
+      hasOutage && !lastRefusal ? statusBadge('stop', t('bridge.no-new-calls')) : nodes.length ? statusBadge('well', t('bridge.connected'))
         : lastRefusal ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(lastRefusal.detail)) : statusBadge('rest', t('bridge.not-connected')),
       nodes.slice(active).join(', ') || '–'];
   });

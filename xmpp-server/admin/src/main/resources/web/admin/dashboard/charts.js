@@ -1,7 +1,8 @@
 // The activity charts, with their axes and a choice of time range. They share one cursor, which marks the same time in each.
+import {english} from '../../shared/components.js';
 import {el, fill, svg} from '../../shared/dom.js';
 import {formatRate, formatSeconds, formatTime, formatTimeOfDay, t} from '../../shared/i18n.js';
-import {query} from '../api.js';
+import {notesOf, query} from '../api.js';
 import {timeTicks, valueTicks} from './axes.js';
 
 /**
@@ -43,7 +44,8 @@ export function activityCharts(signal, events) {
     /** @type {Rates | null} */
     const rates = await query('xmpp rates', {last: `${seconds}s`}).catch(() => null);
     if (request !== latest) return;
-    fill(element, rates?.stanzas.length ? draw(rates, seconds, events()) : el('p', {class: 'soft'}, t(rates ? 'rates.none' : 'rates.failed')));
+    fill(element, ...notesOf(rates).map((note) => el('p', {class: 'notice care small'}, english(note))),
+      rates?.stanzas.length ? draw(rates, seconds, events()) : el('p', {class: 'soft'}, t(rates ? 'rates.none' : 'rates.failed')));
   }
 
   // The charts are not redrawn while the user moves their cursor.

@@ -5,7 +5,7 @@ import {edgesCard} from './edges.js';
 import {el, fill, fillIfChanged} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {query, ApiError} from '../api.js';
+import {ApiError, explain, query} from '../api.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
 import {electionTimes, summary, timeline} from './timeline.js';
@@ -38,12 +38,12 @@ export async function showDashboard(page, signal, showLocation) {
   let edgeAllocations = 0;
   const edges = edgesCard(signal, (count) => { edgeAllocations = count; });
   const elements = build(page, activityCharts(signal, () => electionTimes(data?.incidents ?? [])), [sites.element, edges]);
-  /** @type {DashboardData['doctor']} */
-  let doctor;
+  /** The doctor's latest report. It is shown only in the situation in which it was requested. @type {{report: DashboardData['doctor'], situation: string}} */
+  let doctor = {report: undefined, situation: ''};
   const draw = () => {
     if (data && !signal.aborted) {
       showLocation(ownName(data), data.domain);
-      show(elements, {...data, doctor}, edgeAllocations);
+      show(elements, {...data, doctor: doctor.situation === situationOf(data) ? doctor.report : undefined}, edgeAllocations);
     }
   };
   const redraw = new ResizeObserver(draw);
@@ -52,10 +52,12 @@ export async function showDashboard(page, signal, showLocation) {
   /** Whether a cluster-wide query is in flight. It can take seconds, so the status poll does not wait for it. */
   let inFlight = false;
   let doctorDue = 0;
-  async function runDoctor() {
+  /** @param {string} situation */
+  async function runDoctor(situation) {
+    if (doctorDue === Infinity || (situation === doctor.situation && Date.now() < doctorDue)) return;
     doctorDue = Infinity;
-    doctor = await query('xmpp doctor').catch(() => null);
-    doctorDue = Date.now() + (doctor ? DOCTOR_PAUSE_MILLIS : POLL_MILLIS);
+    doctor = {report: await query('xmpp doctor').catch(() => null), situation};
+    doctorDue = Date.now() + (doctor.report ? DOCTOR_PAUSE_MILLIS : POLL_MILLIS);
     draw();
   }
   for (let poll = 0; !signal.aborted; poll++) {
@@ -72,13 +74,11 @@ export async function showDashboard(page, signal, showLocation) {
         else if (!data) showUnavailable(elements.headline, /** @type {Error} */ (error));
       }
       draw();
-      if (data && !data.silentSince && isServing(data) && Date.now() >= doctorDue) runDoctor();
+      if (data && !data.silentSince && isServing(data)) runDoctor(situationOf(data));
       if (data && !data.silentSince && !inFlight && poll % DETAIL_INTERVAL === 0) {
         inFlight = true;
         fetchDetails(data).then((values) => {
           inFlight = false;
-          // The doctor's findings include the alarms, so they are outdated when one begins or ends.
-          if (data && alarmKeys(data) !== alarmKeys(values) && doctorDue !== Infinity) doctorDue = 0;
           if (data) data = {...values, status: data.status, silentSince: data.silentSince};
           draw();
         });
@@ -93,7 +93,7 @@ export async function showDashboard(page, signal, showLocation) {
  * @param {Error} error
  */
 const showUnavailable = (place, error) =>
-  fillIfChanged(place, error.message, () => [el('h1', {class: 'headline stop'}, t('status-unavailable')), el('p', {class: 'lead'}, english(error.message))]);
+  fillIfChanged(place, String(error), () => [el('h1', {class: 'headline stop'}, t('status-unavailable')), el('p', {class: 'lead'}, explain(error))]);
 
 /**
  * Waits for the given time, or until the page's visibility changes.
@@ -114,8 +114,12 @@ const pause = (millis, signal) => new Promise((resolve) => {
 
 /** @typedef {Omit<DashboardData, 'status'>} Details */
 
-/** @param {Details} details */
-const alarmKeys = ({alarms}) => alarms.map(({type, about}) => `${type} ${about}`).join('\n');
+/**
+ * Returns what the doctor's findings depend on: the members' states and the alarms.
+ * @param {DashboardData} data
+ */
+const situationOf = ({status, alarms}) =>
+  JSON.stringify([isServing({status}), status.peers.map(({id, up, draining}) => [id, up, draining]), alarms.map(({type, about}) => [type, about])]);
 
 /** @type {Details} */
 const NO_DETAILS = {load: null, hosts: [], incidents: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
@@ -271,7 +275,7 @@ function diagramModel(data) {
       witness: peer.witness ?? false,
       role: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
         : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.witness ? 'witness' : peer.draining ? 'draining' : 'follower'})),
-    wagons: (data.load?.callbridges ?? [])
+    wagons: ((isServing(data) && data.load?.callbridges) || [])
       .flatMap(({callbridge, nodes, pool}) => (pool ? nodes : nodes.slice(0, 1)).map((node) => ({name: callbridge, node}))),
     open: unavailable && !data.silentSince, old: data.silentSince > 0};
 }

@@ -52,16 +52,19 @@ const port = (address) => address.slice(address.lastIndexOf(':') + 1);
 /** @param {DashboardData} seen */
 export const lostPeers = ({status}) => status.peers.filter((peer) => !peer.up && peer.id !== status.self);
 
-/** @param {Pick<DashboardData, 'status'>} seen */
-export const isServing = ({status}) => !['NO QUORUM', 'JOINING'].includes(status.state);
+/**
+ * A node keeps its role until its lease ends, but it has lost its service as soon as too few members are up.
+ * @param {Pick<DashboardData, 'status'>} seen
+ */
+export const isServing = ({status}) => !['NO QUORUM', 'JOINING'].includes(status.state) && status.quorum.up >= quorumSize({status});
 
 /** @param {DashboardData} seen */
-export const leader = ({status}) => status.peers.find((peer) => peer.leader);
+export const leader = (seen) => (isServing(seen) ? seen.status.peers.find((peer) => peer.leader && peer.up) : undefined);
 
 /** @param {DashboardData} seen */
 export const ownName = ({status}) => status.peers.find((peer) => peer.id === status.self)?.name ?? status.self;
 
-/** @param {DashboardData} seen */
+/** @param {Pick<DashboardData, 'status'>} seen */
 export const quorumSize = ({status}) => Math.floor(status.quorum.voters / 2) + 1;
 
 /**
@@ -191,6 +194,9 @@ export function computeVerdict(data) {
   problems.unshift(...findings.filter(({sign}) => sign === 'stop'));
   const warnings = findings.filter(({sign}) => sign !== 'stop');
   if (problems.length) problems.push(...warnings);
+  if (lost.length && !leader(data)) {
+    return {sign: 'care', title: t('electing', {nodes: names}), lead: t('no-quorum.election', {node: ownName(data)}), problems, caption: t('caption.lost', up)};
+  }
   if (lost.length) {
     const electedAt = leaderSince(data);
     const now = {node: leader(data)?.name ?? '', time: electedAt ? formatTime(electedAt) : '', nodes: names};

@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
+import {connectionBadge, markUnknown} from './connection-state.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
 import {forAdmins, identifier, time} from './ui/layout.js';
@@ -21,7 +22,7 @@ import {recordTable, rowAction} from './ui/table.js';
  */
 /** @typedef {{at: string, cause: string, from: string, to?: string}} Failover */
 /** @typedef {{address: string, pool?: boolean, outage?: string, instances: Instance[], draining?: boolean, backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
-/** @typedef {BridgeStatus & {drainsAsAWhole: boolean}} Row */
+/** @typedef {BridgeStatus & {drainsAsAWhole: boolean, isUnknown: boolean}} Row */
 
 const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', draining: 'care', drained: 'rest', disconnected: 'rest',
   unresponsive: 'stop', unreachable: 'stop', suspected: 'care', waiting: 'care', refused: 'stop'});
@@ -33,8 +34,8 @@ export function instanceList(signal) {
     table: {label: t('instances'), actions, columns: [
       {name: t('address'), cell: ({address, draining, pool, outage}) => el('div', {}, identifier(address), pool && el('div', {class: 'detail'}, t('pool')),
         draining && el('div', {}, badge('draining')), outage && el('div', {}, statusBadge('stop', t('bridge.no-new-calls')), el('div', {class: 'detail'}, english(outage))))},
-      {name: t('instances'), cell: ({address, instances}) => (instances.length
-        ? el('div', {}, ...instances.map((each) => describe(address, each))) : statusBadge('rest', t('bridge.not-connected')))},
+      {name: t('instances'), cell: ({address, instances, isUnknown}) => (instances.length && !isUnknown
+        ? el('div', {}, ...instances.map((each) => describe(address, each))) : connectionBadge({isUnknown}))},
       {name: t('instances.backlog'), cell: (bridge) => formatNumber(bridge.backlog)},
       {name: t('instances.response'), cell: ({responseMillis}) => (responseMillis === undefined ? t('instances.no-answer') : formatMillis(responseMillis))},
       {name: t('instances.last-failover'), cell: (bridge) => time(bridge.failovers[0]?.at)}]},
@@ -89,7 +90,7 @@ async function load(request) {
   const drainable = /** @type {{callbridge: string, pool?: boolean}[]} */ (callbridges).filter((each) => !each.pool);
   const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length || each.draining || each.pool)
     .map((each) => ({...each, drainsAsAWhole: drainable.some(({callbridge}) => `${each.address}.`.startsWith(`${callbridge}.`))}));
-  return withNotesOf(result, slice(used, request));
+  return withNotesOf(result, slice(markUnknown(result, used), request));
 }
 
 /** @param {Instance['role']} role */

@@ -4,6 +4,7 @@ import {commandLine, copyableText, emptyState, english, statusBadge} from '../..
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
 import {instanceList} from './bridge-instances.js';
+import {connectionBadge, markUnknown} from './connection-state.js';
 import {addGateway, convertToGateway, gatewayList} from './gateways.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
@@ -22,6 +23,7 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {boolean} [pool]
  * @property {boolean} [handover]
  * @property {string[]} [connectedTo] the active node first, except in a pool
+ * @property {boolean} [isUnknown]
  * @property {string} [refusal] why its latest login was refused
  * @property {string} [outage] why its pool cannot serve a new call
  */
@@ -66,7 +68,7 @@ export function show(view) {
 /** @param {import('./ui/paged-list.js').PageRequest} request */
 async function load(request) {
   const result = await query('xmpp callbridge list');
-  const page = slice(/** @type {Bridge[]} */ (result.callbridges), request);
+  const page = slice(markUnknown(result, /** @type {Bridge[]} */ (result.callbridges)), request);
   if (page.rows.some((bridge) => !bridge.connectedTo)) {
     /** @type {import('../api-types.js').Refusal[]} */
     const refusals = (await query('xmpp refusals')).refusals;
@@ -81,10 +83,11 @@ async function load(request) {
 }
 
 /** @param {Bridge} bridge */
-function state({connectedTo, refusal, outage}) {
+function state(bridge) {
+  const {connectedTo, refusal, outage, isUnknown} = bridge;
+  if (isUnknown) return connectionBadge(bridge);
   if (outage && (connectedTo || !refusal)) return statusBadge('stop', t('bridge.no-new-calls'));
-  if (connectedTo) return statusBadge('well', t('bridge.connected'));
-  return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.not-connected'));
+  return refusal && !connectedTo ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : connectionBadge(bridge);
 }
 
 /** @param {Bridge} bridge */

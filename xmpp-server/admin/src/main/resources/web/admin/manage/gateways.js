@@ -1,8 +1,9 @@
 // The list of gateways and other components that are not call bridges, with their secrets and privileges.
 import {el} from '../../shared/dom.js';
-import {copyableText, emptyState, statusBadge} from '../../shared/components.js';
+import {copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
+import {connectionBadge, markUnknown} from './connection-state.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
 import {facts, forAdmins, identifier, yesOrNo} from './ui/layout.js';
@@ -30,7 +31,7 @@ export function gatewayList(signal) {
     signal, pollMillis: 5000, load,
     table: {label: t('gateways'), actions, columns: [
       {name: t('address'), cell: addressOf},
-      {name: t('state'), cell: ({connectedTo}) => (connectedTo ? statusBadge('well', t('bridge.connected')) : statusBadge('rest', t('bridge.not-connected')))},
+      {name: t('state'), cell: (/** @type {Gateway} */ gateway) => connectionBadge(gateway)},
       {name: t('node'), cell: (gateway) => gateway.connectedTo?.[0]},
       {name: t('gateway.privileges'), cell: (gateway) => identifier(gateway.privileges.join(' '))},
       {name: t('gateway.federated'), cell: (gateway) => yesOrNo(gateway.federated)}]},
@@ -54,7 +55,7 @@ export function gatewayList(signal) {
 /** @param {import('./ui/paged-list.js').PageRequest} request */
 async function load(request) {
   const result = await query('xmpp component list');
-  return withNotesOf(result, slice(/** @type {Gateway[]} */ (result.components), request));
+  return withNotesOf(result, slice(markUnknown(result, /** @type {Gateway[]} */ (result.components)), request));
 }
 
 /** @param {Gateway} gateway */

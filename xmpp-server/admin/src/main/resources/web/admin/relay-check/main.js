@@ -7,7 +7,7 @@ import {probe} from './probe.js';
 import {reflexiveAddress, sampleRange} from './range.js';
 import {isOutside, submit} from './submit.js';
 import {t, loadTexts} from '../../shared/i18n.js';
-import {ApiError, fetchRelays} from '../api.js';
+import {ApiError, explain, fetchRelays} from '../api.js';
 
 /**
  * @typedef {import('./summary.js').Attempt} Attempt
@@ -27,8 +27,8 @@ async function check() {
   try {
     config = await fetchRelays();
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) return showLogin(page, {then: check});
-    return frame(el('h1', {class: 'headline stop'}, t('check.unknown')), el('p', {class: 'lead'}, /** @type {Error} */ (error).message), retryButton());
+    if (error instanceof ApiError && error.status === 401) return showLogin(page, {purpose: t('check.needs-login'), then: check});
+    return frame(el('h1', {class: 'headline stop'}, t('check.unknown')), el('p', {class: 'lead'}, explain(error)), retryButton());
   }
   if (!('RTCPeerConnection' in globalThis)) return frame(el('h1', {class: 'headline stop'}, t('check.no-webrtc')), el('p', {class: 'lead'}, t('check.no-webrtc.lead')));
   /** @type {Attempt[]} */

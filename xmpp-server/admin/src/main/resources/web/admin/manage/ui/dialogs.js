@@ -9,6 +9,7 @@ import {loader} from './loader.js';
 
 /** @typedef {import('./layout.js').Part} Part */
 
+const PROGRESS_DELAY_MILLIS = 500;
 let dialogs = 0;
 
 /**
@@ -130,6 +131,21 @@ export const confirmAndRun = ({effect, ...texts}, command, fields) =>
   formDialog({...texts, danger: true, parts: [el('p', {}, effect)], run: () => execute(command, fields)});
 
 /**
+ * Shows a dialog while a command takes noticeably long.
+ * @template T
+ * @param {Promise<T>} result
+ */
+function showingProgress(result) {
+  const timer = setTimeout(() => {
+    const {dialog, body} = open(t('command.waiting'), '');
+    fill(body, el('progress', {'aria-label': t('command.waiting')}));
+    dialog.showModal();
+    result.then(() => dialog.close(), () => dialog.close());
+  }, PROGRESS_DELAY_MILLIS);
+  return result.finally(() => clearTimeout(timer));
+}
+
+/**
  * Runs a command that needs no confirmation.
  * @param {string} success
  * @param {string} command
@@ -137,7 +153,7 @@ export const confirmAndRun = ({effect, ...texts}, command, fields) =>
  */
 export async function runNow(success, command, fields) {
   try {
-    const notes = notesOf(await execute(command, fields));
+    const notes = notesOf(await showingProgress(execute(command, fields)));
     if (notes.length) await messageDialog(success, warnings(notes));
     else toast(success);
   } catch (failure) {

@@ -2,7 +2,7 @@
 import {el, fill} from '../../../shared/dom.js';
 import {english, qualifyCommands} from '../../../shared/components.js';
 import {formatTime, t} from '../../../shared/i18n.js';
-import {ApiError, readOnly} from '../../api.js';
+import {explain, readOnly} from '../../api.js';
 
 /**
  * @typedef {import('../../../shared/dom.js').Part} Part
@@ -86,4 +86,4 @@ export const warnings = (notes) => (notes.length ? el('div', {class: 'notice car
  */
 export const errorNotice = (title, error, noResponse) => el('div', {class: 'notice stop', role: 'alert'},
   el('h3', {class: 'sign'}, title),
-  el('p', {}, error instanceof ApiError && error.status === 0 ? noResponse : english(qualifyCommands(error instanceof Error ? error.message : String(error)))));
+  el('p', {}, explain(error, noResponse)));

@@ -1,7 +1,7 @@
 // Loads the data of one section of a page, keeps it current, and shows failures and warnings above it.
 import {el, fill, fillIfChanged} from '../../../shared/dom.js';
 import {t} from '../../../shared/i18n.js';
-import {notesOf} from '../../api.js';
+import {isLastKnown, notesOf} from '../../api.js';
 import {button, errorNotice, warnings} from './layout.js';
 
 /**
@@ -30,7 +30,8 @@ export function loader({signal, load, render, pollMillis}) {
       const hadFocus = status.contains(document.activeElement) || content.contains(document.activeElement);
       const notes = notesOf(data);
       fillIfChanged(status, notes, () => [warnings(notes)]);
-      fillIfChanged(content, data, () => render(data));
+      fillIfChanged(content, [data, isLastKnown(data)], () => render(data));
+      content.classList.toggle('last-known', isLastKnown(data));
       content.classList.remove('outdated');
       // The focused row may have been deleted.
       if (hadFocus && document.activeElement === document.body) content.focus({preventScroll: true});

@@ -1,5 +1,6 @@
 package org.trestle.feature.devices;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +41,7 @@ public final class AccountDevices {
         Map<String, String> push = pushDevices.of(cluster, account);
         Map<String, String> descriptions = new TreeMap<>(push);
         Map<String, List<String>> resources = new HashMap<>();
-        for (Binding session : cluster.directory().bindings(account.toString())) {
+        for (Binding session : new ReportedConnections(cluster).bindings(account.toString())) {
             String name = DeviceNames.of(session);
             descriptions.put(name, session.resource());
             resources.computeIfAbsent(name, first -> new ArrayList<>()).add(session.resource());

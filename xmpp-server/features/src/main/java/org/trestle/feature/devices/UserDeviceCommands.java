@@ -1,5 +1,6 @@
 package org.trestle.feature.devices;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.fast.FastToken;
@@ -86,7 +87,7 @@ public final class UserDeviceCommands {
     }
 
     private List<Device> devices(ConsoleRequest request) throws ConsoleException {
-        ReadBarrier.await(cluster, request);
+        ReportedConnections.await(cluster, request);
         return devices.list(BareJid.of(account(request)));
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.feature.gateway;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -277,7 +278,7 @@ final class GatewayCommands {
     }
 
     private List<View> list(ConsoleRequest request) {
-        ReadBarrier.await(cluster, request);
+        ReportedConnections.await(cluster, request);
         return gateways.list().stream()
                 .map(gateway -> view(gateway, request.has(Usage.SHOW_SECRETS)))
                 .toList();
@@ -287,7 +288,7 @@ final class GatewayCommands {
         Map<NodeId, String> nodeNames = new HashMap<>();
         cluster.status().peers().forEach(peer -> nodeNames.put(peer.id(), peer.name()));
         List<String> nodes = ComponentAddresses.all(gateway.name(), settings.domainNames()).stream()
-                .flatMap(address -> cluster.directory().attachments(address).stream())
+                .flatMap(address -> new ReportedConnections(cluster).attachments(address).stream())
                 .map(connection -> nodeNames.getOrDefault(
                         connection.node(), connection.node().value()))
                 .toList();

@@ -1,5 +1,6 @@
 package org.trestle.operations.bridges;
 
+import org.trestle.runtime.console.ReportedConnections;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.SecureRandom;
@@ -166,7 +167,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
 
     /** Returns the state of the call bridge that the request names, or of all. */
     public List<BridgeStatus> status(ConsoleRequest request) throws ConsoleException {
-        ReadBarrier.await(cluster, request);
+        ReportedConnections.await(cluster, request);
         List<String> addresses = request.arguments().isEmpty() ? addresses() : addressesOf(request.argument(0));
         Set<String> silentNodes = new ConcurrentSkipListSet<>();
         List<CompletionStage<BridgeMeasurement>> measurements =
@@ -357,6 +358,9 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private List<String> nodes(String address) {
+        if (!new ReportedConnections(cluster).areKnown()) {
+            return List.of();
+        }
         Binding binding = leases.bindingOf(address);
         Stream<NodeId> nodes = binding != null && !binding.waiting()
                 ? Stream.of(binding.node())

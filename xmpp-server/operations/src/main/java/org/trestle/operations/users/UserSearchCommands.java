@@ -1,5 +1,6 @@
 package org.trestle.operations.users;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.auth.accounts.Account;
@@ -62,11 +63,11 @@ public final class UserSearchCommands {
                 PageOptions.choice(request, "--only", AccountQuery.Kind.ALL),
                 PageOptions.offset(request),
                 PageOptions.limit(request, Integer.MAX_VALUE, Integer.MAX_VALUE));
-        ReadBarrier.await(cluster, request);
+        ReportedConnections connections = ReportedConnections.await(cluster, request);
         AccountQuery.Page page = accounts.find(query);
         List<ListedUser> users = page.accounts().stream()
                 .map(account -> new ListedUser(
-                        account, cluster.directory().bindings(account.jid()).size()))
+                        account, connections.bindings(account.jid()).size()))
                 .toList();
         boolean filtered = !query.search().isEmpty() || query.kind() != AccountQuery.Kind.ALL;
         return new Listing(users, page.offset(), page.total(), filtered);

@@ -1,5 +1,6 @@
 package org.trestle.operations.xmpp;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -195,7 +196,7 @@ public final class CallBridgeCommands {
     }
 
     private List<CallBridgeView> list(ConsoleRequest request) {
-        ReadBarrier.await(cluster, request);
+        ReportedConnections.await(cluster, request);
         return callBridges.list().stream()
                 .map(bridge -> view(bridge, request.has(Usage.SHOW_SECRETS), true))
                 .toList();
@@ -225,7 +226,7 @@ public final class CallBridgeCommands {
      * standbys.
      */
     private List<String> nodes(String domain) {
-        List<ComponentConnectionEntry> connections = cluster.directory().attachments(domain);
+        List<ComponentConnectionEntry> connections = new ReportedConnections(cluster).attachments(domain);
         if (connections.isEmpty()) {
             return List.of();
         }

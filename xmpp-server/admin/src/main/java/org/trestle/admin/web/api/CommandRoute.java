@@ -147,8 +147,9 @@ public final class CommandRoute implements JsonRoute {
             }
             return answer;
         } catch (ConsoleException refused) {
-            return JsonResponses.error(
+            HttpRouteResponse answer = JsonResponses.error(
                     status(refused.category()), refused.code(), String.valueOf(refused.getMessage()));
+            return refused.isPreview() ? answer.with(JsonResponses.REASON_HEADER, "preview") : answer;
         } catch (IllegalArgumentException unreadable) {
             return JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
         } catch (IOException | RuntimeException unexpected) {

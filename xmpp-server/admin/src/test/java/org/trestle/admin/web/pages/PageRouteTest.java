@@ -157,6 +157,7 @@ final class PageRouteTest {
             // These pages add their texts to those of all admin pages, and must not replace any.
             texts("admin", "en").forEach((key, text) -> assertEquals(null, english.put(key, text), key));
         }
+        // These pages also load the texts of another one.
         if (audience.equals("devices")) {
             english.putAll(texts("spaces", "en"));
         }

@@ -1,5 +1,6 @@
 package org.trestle.feature.calls.admin;
 
+import org.trestle.runtime.console.ReportedConnections;
 import com.typesafe.config.ConfigUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -141,7 +142,9 @@ public final class BridgeSetupCommands implements Subsystem {
     }
 
     private List<HostView> status(ConsoleRequest request) {
-        ReadBarrier.await(services.cluster(), request);
+        if (!ReportedConnections.await(services.cluster(), request).areKnown()) {
+            return List.of();
+        }
         List<LiveCall> calls = services.calls().list();
         return services.calls().hosts().available().stream()
                 .map(host -> new HostView(

@@ -1,5 +1,6 @@
 package org.trestle.feature.jitsi.admin;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -117,7 +118,7 @@ record JitsiReport(
             Accounts accounts,
             ClusterWideSettingsStore settings,
             boolean relays) {
-        List<String> focus = cluster.directory().bindings(installation.focus().toString()).stream()
+        List<String> focus = new ReportedConnections(cluster).bindings(installation.focus().toString()).stream()
                 .map(binding -> node(cluster, binding.node()))
                 .toList();
         List<Occupant> brewery = Rooms.occupants(cluster.tables(), installation.brewery());

@@ -1,5 +1,6 @@
 package org.trestle.operations.diagnostics.monitoring;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -110,7 +111,12 @@ public final class ActivityCommands implements Subsystem {
         if (length.compareTo(ActivityHistory.INTERVAL) < 0) {
             throw new ConsoleException("\"" + text + "\" is too short; the minimum is 10s");
         }
-        return Await.done(monitor.rates(length), TIMEOUT);
+        List<String> silent = new CopyOnWriteArrayList<>();
+        ActivityRange range = Await.done(monitor.rates(length, silent::addAll), TIMEOUT);
+        if (!silent.isEmpty()) {
+            request.progress("the figures, also those of the past, omit " + String.join(", ", silent) + ", which did not answer");
+        }
+        return range;
     }
 
     @Override

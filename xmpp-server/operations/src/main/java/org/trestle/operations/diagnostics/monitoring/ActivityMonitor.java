@@ -1,5 +1,6 @@
 package org.trestle.operations.diagnostics.monitoring;
 
+import java.util.function.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -125,11 +126,14 @@ public final class ActivityMonitor implements AutoCloseable {
     }
 
     /** Returns the summed activity of all nodes during the last {@code length}. */
-    CompletionStage<ActivityRange> rates(Duration length) {
+    CompletionStage<ActivityRange> rates(Duration length, Consumer<List<String>> silentNodes) {
         long now = ActivityHistory.slot(timers.now());
         return query.query(RATES, Long.toString(length.toSeconds()))
-                .thenApply(answers -> ActivityRange.of(
-                        answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now));
+                .thenApply(answers -> {
+                    silentNodes.accept(answers.unresponsive());
+                    return ActivityRange.of(
+                        answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now);
+                });
     }
 
     /**

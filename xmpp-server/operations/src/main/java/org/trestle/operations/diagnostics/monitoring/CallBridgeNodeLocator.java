@@ -1,5 +1,6 @@
 package org.trestle.operations.diagnostics.monitoring;
 
+import org.trestle.runtime.console.ReportedConnections;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -31,7 +32,7 @@ public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, Cl
         for (CallBridge bridge : callBridges.list()) {
             List<String> addresses = ComponentAddresses.all(bridge.name(), domains);
             for (String jid : addresses) {
-                List<String> nodes = cluster.directory().attachments(jid).stream()
+                List<String> nodes = new ReportedConnections(cluster).attachments(jid).stream()
                         .map(ComponentConnectionEntry::node)
                         .map(this::name)
                         .toList();

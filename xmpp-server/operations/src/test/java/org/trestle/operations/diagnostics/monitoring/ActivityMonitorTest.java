@@ -66,7 +66,7 @@ final class ActivityMonitorTest {
         hour(first, 10);
         hour(second, 20);
         List<ActivitySample> rates = first.watch
-                .rates(Duration.ofHours(1))
+                .rates(Duration.ofHours(1), silent -> {})
                 .toCompletableFuture()
                 .join()
                 .samples();
