@@ -9,7 +9,7 @@ import { request, runSteps } from "./steps.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
-const PATHS = ["users", "users/import", "users/groups", "users/links", "users/access?jid=alice%40trestle.test", "sessions", "spaces", "history",
+const PATHS = ["nodes", "incidents", "backups", "operators", "users", "users/import", "users/groups", "users/links", "users/access?jid=alice%40trestle.test", "sessions", "spaces", "history",
   "rooms", "spam", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
@@ -365,8 +365,7 @@ async function callHistory() {
   await button("Export as CSV").click();
   await dialog.getByLabel("One line for each").selectOption("Participant");
   await check(page, "history-export");
-  await dialog.getByRole("button", { name: "Export as CSV" }).click();
-  const [download] = await Promise.all([page.waitForEvent("download"), dialog.getByRole("link", { name: "Download participants.csv" }).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), dialog.getByRole("button", { name: "Export as CSV" }).click()]);
   assert.match(readFileSync(await download.path(), "utf8"), /"Weekly planning","5000",.*"Zo\u00eb".*"callEnded"\r\n$/);
   await finish("Close");
 

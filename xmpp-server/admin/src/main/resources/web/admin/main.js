@@ -13,13 +13,17 @@ let view = new AbortController();
 
 /** The pages by group. Each name is a path, and a text after the prefix `nav.`. */
 const TAB_GROUPS = Object.entries({
-  system: ['cluster', 'doctor', 'certificates', 'log', 'commands'],
-  accounts: ['users', 'sessions'],
+  system: ['cluster', 'nodes', 'doctor', 'incidents', 'backups', 'certificates', 'log', 'commands'],
+  accounts: ['users', 'operators', 'sessions'],
   calls: ['spaces', 'history', 'bridges', 'relays'],
   chat: ['rooms', 'spam', 'federation']});
 
 /** The management pages by path. Each is loaded when it is first opened. */
 const MANAGEMENT_PAGES = new Map(Object.entries({
+  '/nodes': () => import('./manage/nodes.js'),
+  '/incidents': () => import('./manage/incidents.js'),
+  '/backups': () => import('./manage/backups.js'),
+  '/operators': () => import('./manage/operators.js'),
   '/users': () => import('./manage/users.js'),
   '/users/import': () => import('./manage/user-import.js'),
   '/users/access': () => import('./manage/user-access.js'),

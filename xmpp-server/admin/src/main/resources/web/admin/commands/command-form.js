@@ -3,14 +3,23 @@ import {el, fill} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {renderResult} from './command-result.js';
 import {t} from '../../shared/i18n.js';
-import {execute, fileContent, notesOf, query} from '../api.js';
+import {ApiError, execute, explain, fileContent, notesOf, query} from '../api.js';
+import {ownAccountWarningFor} from '../own-account.js';
+import {generateSecret, requireSame} from '../secret-input.js';
 import {confirmCommand} from './confirm.js';
-import {fieldOf, isDangerous, isSecretFile, parametersOf, toCommandLine, commandDefinitions} from './definitions.js';
+import {fieldOf, isDangerous, isSecret, parametersOf, toCommandLine, commandDefinitions} from './definitions.js';
 
 /**
  * @typedef {import('./definitions.js').CommandDefinition} CommandDefinition
  * @typedef {import('./definitions.js').Parameter} Parameter
  */
+
+/** The commands that also find a file in the node's directory of certificates. The others need its content. */
+const READS_NODE_FILES = /^(pki \w+|(xmpp|turn) certs|xmpp multi_domain add|edge publish)$/;
+/** The commands that encrypt with a new passphrase, so that a mistyped one would lose the data. */
+const SETS_PASSPHRASE = /^backup (snapshot|schedule set)$/;
+/** The commands whose password or secret the operator may choose freely. */
+const SETS_SECRET = /(user (add|passwd)|-secret|component add)$/;
 
 /** @param {CommandDefinition} definition */
 const address = (definition) => `#/do/${definition.words.replaceAll(' ', '/')}`;
@@ -43,7 +52,7 @@ export async function showCommand(page, words, entered) {
   const definition = all.find((each) => each.words === words);
   if (!definition) return showCommands(page);
   document.title = `${words} · Trestle`;
-  const inputs = parametersOf(definition).map((parameter) => input(parameter, entered.get(fieldOf(parameter)) ?? ''));
+  const inputs = parametersOf(definition).map((parameter) => input(words, parameter, entered.get(fieldOf(parameter)) ?? ''));
   const answer = el('div', {class: 'answer', 'aria-live': 'polite'});
   const line = el('div');
   const submitButton = el('button', {class: `button ${definition.right === 'look' ? '' : 'main'}`}, t(definition.right === 'look' ? 'show' : 'run'));
@@ -54,13 +63,16 @@ export async function showCommand(page, words, entered) {
     try {
       const fields = await values(inputs);
       fill(line, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(definition ?? all[0], fields)));
-      if (definition && (!isDangerous(definition, fields) || (await confirmCommand(definition, fields)))) {
-        const result = await (definition.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields));
+      if (definition && (!(isDangerous(definition, fields) || ownAccountWarningFor(words, fields)) || (await confirmCommand(definition, fields)))) {
+        fill(answer, el('p', {class: 'soft'}, t('running')));
+        const result = await (fitsIntoUrl(definition, fields) ? query(words, fields) : execute(words, fields));
         fill(answer, ...notesOf(result).map((note) => el('p', {class: 'notice care'}, english(note))), renderResult(result));
       }
     } catch (error) {
-      fill(answer, el('div', {class: 'notice stop', role: 'alert'},
-        el('h2', {class: 'sign'}, t('command-failed')), el('p', {}, english(/** @type {Error} */ (error).message))));
+      const isPreview = error instanceof ApiError && error.isPreview;
+      fill(answer, el('div', {class: `notice ${isPreview ? 'rest' : 'stop'}`, role: isPreview ? null : 'alert'},
+        el('h2', {class: 'sign'}, t(isPreview ? 'command-preview' : 'command-failed')),
+        el('p', {}, explain(error, t(definition?.right === 'look' ? 'load.no-response' : 'change.no-response')))));
     } finally {
       submitButton.disabled = false;
       answer.removeAttribute('aria-busy');
@@ -80,8 +92,13 @@ export async function showCommand(page, words, entered) {
   if (definition.right === 'look' && definition.arguments.every((each) => !each.required)) await run();
 }
 
-/** @param {Record<string, unknown>} fields */
-const holdsFile = (fields) => Object.values(fields).some((value) => /^data:;name=|\n/.test(String(value)));
+/**
+ * Returns whether a command may be sent with GET. A URL is logged and remembered, so it never holds a secret or a file.
+ * @param {CommandDefinition} definition
+ * @param {Record<string, unknown>} fields
+ */
+const fitsIntoUrl = (definition, fields) =>
+  definition.right === 'look' && !parametersOf(definition).some((each) => (isSecret(each) || each.type === 'file') && fieldOf(each) in fields);
 
 /**
  * @typedef {{parameter: Parameter, field: HTMLElement, value: () => Promise<unknown>}} Input
@@ -99,11 +116,12 @@ async function values(inputs) {
 
 /**
  * Creates the input control for a parameter.
+ * @param {string} words the command
  * @param {Parameter} parameter
  * @param {string} start
  * @returns {Input}
  */
-function input(parameter, start) {
+function input(words, parameter, start) {
   const name = fieldOf(parameter);
   const id = `field-${name}`;
   const {required, type} = parameter;
@@ -115,21 +133,40 @@ function input(parameter, start) {
     return {parameter, field: el('div', {class: 'tick'}, box, label), value: async () => box.checked};
   }
   if (parameter.words?.length) {
-    const choice = el('select', {id, required}, ...parameter.words.map((word) => el('option', {selected: word === start}, word)));
+    // No word is chosen for the operator, because the first one may be the strongest right.
+    const choice = el('select', {id, required}, el('option'), ...parameter.words.map((word) => el('option', {selected: word === start}, word)));
     return {parameter, field: field(label, choice), value: async () => choice.value};
   }
-  if (type === 'file' && !isSecretFile(parameter)) {
+  if (isSecret(parameter)) {
+    const secret = el('input', {id, required, type: 'password', autocomplete: 'new-password', autocapitalize: 'none', spellcheck: 'false'});
+    return {parameter, field: field(label, secret, ...secretHelp(words, secret)), value: async () => secret.value};
+  }
+  if (type === 'file') {
     const own = el('input', {id, type: 'file'});
     const nodeFileInput = el('input', {type: 'text', 'aria-label': t('file.on-node'), placeholder: t('file.on-node'), value: start, autocomplete: 'off'});
-    return {parameter, field: field(label, own, nodeFileInput), value: async () => (own.files?.[0] ? fileContent(own.files[0]) : nodeFileInput.value.trim())};
+    return {parameter, field: field(label, own, READS_NODE_FILES.test(words) && nodeFileInput), value: async () => (own.files?.[0] ? fileContent(own.files[0]) : nodeFileInput.value.trim())};
   }
   if (parameter.repeated) {
     const lines = el('textarea', {id, required, rows: 3, 'aria-describedby': `${id}-hint`}, start);
     return {parameter, field: field(label, lines, el('span', {class: 'hint', id: `${id}-hint`}, t('one-per-line'))),
       value: async () => lines.value.split('\n').map((line) => line.trim()).filter(Boolean)};
   }
-  const secret = type === 'secret' || isSecretFile(parameter);
-  const text = el('input', {id, required, type: secret ? 'password' : 'text', inputmode: type === 'number' ? 'numeric' : null,
-    placeholder: type === 'time' ? '10m' : null, autocomplete: secret ? 'new-password' : 'off', autocapitalize: 'none', spellcheck: 'false', value: start});
-  return {parameter, field: field(label, text), value: async () => (secret ? text.value : text.value.trim())};
+  const text = el('input', {id, required, type: 'text', inputmode: type === 'number' ? 'numeric' : null,
+    placeholder: type === 'time' ? '10m' : null, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', value: start});
+  return {parameter, field: field(label, text), value: async () => text.value.trim()};
+}
+
+/**
+ * Returns the field that repeats a new passphrase, or the button that generates a new secret.
+ * @param {string} words the command
+ * @param {HTMLInputElement} secret
+ */
+function secretHelp(words, secret) {
+  if (SETS_PASSPHRASE.test(words) && secret.id === 'field-password') {
+    const repetition = el('input', {id: 'repetition', type: 'password', autocomplete: 'new-password'});
+    requireSame(secret, repetition);
+    return [el('label', {for: repetition.id}, t('passphrase.again')), repetition];
+  }
+  const generate = () => Object.assign(secret, {type: 'text', value: generateSecret()}).select();
+  return SETS_SECRET.test(words) ? [el('div', {class: 'actions'}, el('button', {class: 'button little', type: 'button', onclick: generate}, t('password.generate')))] : [];
 }

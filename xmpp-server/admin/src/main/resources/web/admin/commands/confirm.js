@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {hasText, t} from '../../shared/i18n.js';
 import {query} from '../api.js';
+import {ownAccountWarningFor} from '../own-account.js';
 import {isOption, displayName, toCommandLine} from './definitions.js';
 
 /**
@@ -32,7 +33,7 @@ export async function confirmCommand(definition, fields) {
   const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'sure-title'},
     el('form', {method: 'dialog'},
       el('h2', {id: 'sure-title'}, t('confirm', {command: definition.words, name})),
-      el('p', {}, hasText(effectKey) ? t(effectKey, {name}) : english(definition.summary)),
+      el('p', {}, hasText(effectKey) ? t(effectKey, {name}) : english(definition.summary)), ownAccountWarningFor(definition.words, fields),
       el('div', {class: 'field'}, el('label', {for: 'sure'}, t('confirm.type', {name})), input),
       el('div', {}, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(definition, fields))),
       el('div', {class: 'actions'}, confirmButton, el('button', {class: 'button', value: '', formnovalidate: true}, t('confirm.cancel')))));

@@ -46,16 +46,23 @@ export const fieldOf = (parameter) =>
 /** @param {CommandDefinition} definition */
 export const parametersOf = (definition) => [...definition.arguments, ...definition.options];
 
+/** @param {Parameter} parameter */
+export const isSecret = (parameter) => parameter.type === 'secret' || isSecretFile(parameter);
+
 /** Matches commands that delete something or interrupt service. */
-const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|end-access|disable|reset|forget|resume|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
+const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|end-access|disable|reset|forget|resume|retire|revoke|restart|drain|realm|withdraw|set-secret|credentials|short_term_credentials)$/;
+/** The commands that are harmless without the option `--force`. */
+const DESTRUCTIVE_IF_FORCED = /^(backup rollback|site takeover|.* retire-secret)$/;
 
 /**
  * Returns whether the command needs confirmation.
  * @param {CommandDefinition} definition
  * @param {Record<string, unknown>} fields
  */
-export const isDangerous = (definition, fields) =>
-  definition.right === 'change' && (DESTRUCTIVE.test(definition.words) || 'drop-data' in fields || (['backup rollback', 'site takeover'].includes(definition.words) && 'force' in fields));
+export function isDangerous({right, words}, fields) {
+  const endsDrain = words.endsWith(' drain') && Object.values(fields).includes('off');
+  return right === 'change' && !endsDrain && (DESTRUCTIVE.test(words) || 'drop-data' in fields || (DESTRUCTIVE_IF_FORCED.test(words) && 'force' in fields));
+}
 
 /**
  * Returns the file name of an uploaded file, or the value itself.

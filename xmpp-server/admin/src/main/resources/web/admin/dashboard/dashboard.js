@@ -10,7 +10,7 @@ import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
 import {electionTimes, summary, timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
-import {facts, computeVerdict, ownName, isServing} from './verdict.js';
+import {facts, computeVerdict, consoleOf, ownName, isServing} from './verdict.js';
 
 /**
  * @typedef {import('../api-types.js').DashboardData} DashboardData
@@ -169,7 +169,7 @@ function build(page, charts, optionalCards) {
       el('section', {class: 'five first'}, elements.headline, elements.verdict, elements.busy, elements.steps),
       el('figure', {class: 'drawing seven'}, elements.drawing, elements.caption, elements.facts),
       ...optionalCards,
-      card('bridges', 'seven', elements.bridges, 'bridges'), card('incidents', 'five', elements.incidents, 'do/xmpp/cluster/incidents'),
+      card('bridges', 'seven', elements.bridges, 'bridges'), card('incidents', 'five', elements.incidents, 'incidents'),
       card('sessions', 'five', elements.sessions, 'sessions'), card('relays', 'seven', elements.relays, 'relays'),
       el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
       card('log', '', elements.log, 'log')));
@@ -248,7 +248,7 @@ const problemNotice = (problem) => {
 const otherNodeLinks = ({status}) => el('div', {class: 'notice stop'},
   el('h2', {class: 'sign'}, t('unresponsive.others')),
   el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self && !peer.witness).map((peer) => {
-    const address = `https://${peer.client.replace(/:\d+$/, '')}${location.port && `:${location.port}`}/`;
+    const address = consoleOf(peer);
     return el('li', {}, el('a', {href: address}, peer.name), ' ', el('bdi', {class: 'mono soft'}, address));
   })));
 

@@ -22,16 +22,20 @@ export const electionTimes = (incidents) => incidents.flatMap(({events}) => even
  */
 const time = (at, knownDay) => el('time', {datetime: at}, formatTime(at, knownDay));
 
-/** @param {Incident[]} incidents */
-export function timeline(incidents) {
+/**
+ * @param {Incident[]} incidents
+ * @param {boolean} [isComplete] whether to show every incident and event, instead of the latest ones
+ */
+export function timeline(incidents, isComplete = false) {
+  const [maxIncidents, maxEvents] = isComplete ? [Infinity, Infinity] : [MAX_INCIDENTS, MAX_EVENTS];
   if (!incidents.length) return [emptyState(t('incidents.none'), t('incidents.none.why'))];
-  return [el('ol', {class: 'rail'}, ...incidents.slice(0, MAX_INCIDENTS).map((incident) => {
+  return [el('ol', {class: 'rail'}, ...incidents.slice(0, maxIncidents).map((incident) => {
     const lines = groupBridges(incident.events);
     return el('li', {class: incident.ongoing ? 'now' : null}, time(incident.from), el('div', {},
       el('strong', {}, describe([incident.cause])),
       el('p', {}, summary(incident)),
-      ...(lines.length > MAX_EVENTS ? [el('p', {class: 'soft'}, t('incident.more', {count: lines.length - MAX_EVENTS}))] : []),
-      ...lines.slice(-MAX_EVENTS).map((line) => el('p', {class: 'soft event'}, time(line[0].at, incident.from), el('span', {}, describe(line))))));
+      ...(lines.length > maxEvents ? [el('p', {class: 'soft'}, t('incident.more', {count: lines.length - maxEvents}))] : []),
+      ...lines.slice(-maxEvents).map((line) => el('p', {class: 'soft event'}, time(line[0].at, incident.from), el('span', {}, describe(line))))));
   }))];
 }
 

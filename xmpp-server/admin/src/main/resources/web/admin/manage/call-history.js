@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {copyableText} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {startDownload} from '../commands/download.js';
 import {detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, selectField, textField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, time} from './ui/layout.js';
@@ -67,10 +68,10 @@ function exportRecords() {
   const since = textField(t('history.export.since'), {type: 'date'});
   const until = textField(t('history.export.until'), {type: 'date'});
   const name = () => `${content.input.value}.csv`;
-  return formDialog({title: t('history.export'), submit: t('history.export'), success: t('history.export.done'), parts: [content.element, since.element, until.element],
+  return formDialog({title: t('history.export'), submit: t('history.export'), success: '', parts: [content.element, since.element, until.element],
     run: () => execute('call history export',
       {name: name(), participants: content.input.value === 'participants', since: since.input.value || undefined, until: until.input.value || undefined}),
-    renderResult: ({file}) => [el('p', {}, el('a', {class: 'button main', href: file, download: name()}, t('history.export.download', {name: name()})))]});
+    renderResult: (result) => [startDownload(result)]});
 }
 
 /** @param {number} current */

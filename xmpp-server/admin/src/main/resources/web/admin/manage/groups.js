@@ -89,7 +89,7 @@ function addMembers(group) {
 /** @param {string} group */
 function addRoom(group) {
   const room = textField(t('address'), {required: true}, t('group.room.hint'));
-  const affiliation = selectField(t('role'), ['owner', 'admin', 'member'].map((each) => [each, t(`muc.${each}`)]));
+  const affiliation = selectField(t('role'), ['member', 'admin', 'owner'].map((each) => [each, t(`muc.${each}`)]));
   return formDialog({title: t('group.room.add'), submit: t('add'), success: t('saved'), parts: [room.element, affiliation.element],
     run: () => execute('xmpp group room add', {group, room: room.input.value.trim(), affiliation: affiliation.input.value})});
 }

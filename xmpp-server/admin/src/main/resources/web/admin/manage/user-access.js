@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {ownAccountWarning} from '../own-account.js';
 import {formDialog} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
 import {button, card, forAdmins, identifier, showPage} from './ui/layout.js';
@@ -40,6 +41,6 @@ const grantTable = (label, grants) => recordTable({label, columns: [
 function endAccess(jid) {
   const keep = checkbox(t('access.keep'));
   return formDialog({title: t('access.end.title', {name: jid}), submit: t('access.end'), success: t('access.end.done'), danger: true, confirmName: jid,
-    parts: [el('p', {}, t('access.end.effect')), keep.element],
+    parts: [el('p', {}, t('access.end.effect')), ownAccountWarning(jid), keep.element],
     run: () => execute('xmpp user end-access', {jid, 'keep-memberships': keep.input.checked})});
 }

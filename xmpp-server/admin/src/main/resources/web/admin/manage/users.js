@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatNumber, formatTime, t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {ownAccountWarning} from '../own-account.js';
 import {createResetLink} from './links.js';
 import {confirmAndRun, formDialog, runNow} from './ui/dialogs.js';
 import {checkbox, passwordField, textField} from './ui/fields.js';
@@ -90,7 +91,7 @@ async function addUser() {
 function resetPassword(jid) {
   const password = passwordField(t('password.new'));
   return formDialog({title: t('user.reset.title', {name: jid}), submit: t('user.reset'), success: t('user.reset.done'),
-    parts: [password.element, el('p', {class: 'small soft'}, t('user.reset.effect'))],
+    parts: [password.element, el('p', {class: 'small soft'}, t('user.reset.effect')), ownAccountWarning(jid)],
     run: () => execute('xmpp user passwd', {jid, password: password.input.value})});
 }
 
@@ -100,7 +101,7 @@ function resetPassword(jid) {
  */
 function changeRole(jid, isAdmin) {
   const admin = checkbox(t('user.admin.grant'), isAdmin);
-  return formDialog({title: t('user.role.title', {name: jid}), submit: t('save'), success: t('saved'), parts: [admin.element],
+  return formDialog({title: t('user.role.title', {name: jid}), submit: t('save'), success: t('saved'), parts: [admin.element, ownAccountWarning(jid)],
     run: () => execute(admin.input.checked ? 'xmpp admin add' : 'xmpp admin del', {jid})});
 }
 

@@ -3,6 +3,7 @@ import {el, fill} from '../../../shared/dom.js';
 import {toast} from '../../../shared/components.js';
 import {t} from '../../../shared/i18n.js';
 import {execute, notesOf} from '../../api.js';
+import {ownAccountWarningFor} from '../../own-account.js';
 import {textField} from './fields.js';
 import {button, errorNotice, warnings} from './layout.js';
 import {loader} from './loader.js';
@@ -66,7 +67,7 @@ export function detailsDialog(title, load, render) {
  * @param {Part[]} options.parts
  * @param {string} options.submit the label of the submit button
  * @param {() => Promise<any>} options.run runs the command
- * @param {string} options.success the confirmation
+ * @param {string} options.success the confirmation; empty if only the rendered result can say whether all is well
  * @param {(result: any) => Part[]} [options.renderResult] keeps the dialog open to show the result
  * @param {boolean} [options.danger]
  * @param {string} [options.confirmName] a name that the user must type, for a change that cannot be undone
@@ -99,7 +100,7 @@ export async function formDialog({title, parts, submit, run, success, renderResu
       result = await run();
       const notes = notesOf(result);
       if (renderResult || notes.length) {
-        fill(body, el('p', {class: 'sign well', role: 'status'}, success), warnings(notes), ...(renderResult?.(result) ?? []), closeButton());
+        fill(body, success && el('p', {class: 'sign well', role: 'status'}, success), warnings(notes), ...(renderResult?.(result) ?? []), closeButton());
         body.querySelector('button')?.focus();
       } else {
         dialog.close();
@@ -128,7 +129,7 @@ export async function formDialog({title, parts, submit, run, success, renderResu
  * @param {Record<string, unknown>} [fields]
  */
 export const confirmAndRun = ({effect, ...texts}, command, fields) =>
-  formDialog({...texts, danger: true, parts: [el('p', {}, effect)], run: () => execute(command, fields)});
+  formDialog({...texts, danger: true, parts: [el('p', {}, effect), ownAccountWarningFor(command, fields)], run: () => execute(command, fields)});
 
 /**
  * Shows a dialog while a command takes noticeably long.

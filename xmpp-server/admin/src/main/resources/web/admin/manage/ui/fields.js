@@ -1,13 +1,11 @@
 // Labelled form controls. Each function returns the control as `input` and the whole field as `element`.
 import {el} from '../../../shared/dom.js';
 import {t} from '../../../shared/i18n.js';
+import {generateSecret} from '../../secret-input.js';
 import {button} from './layout.js';
 
 /** @typedef {import('../../../shared/dom.js').Attributes} Attributes */
 
-/** Letters and digits that cannot be confused. There are 32, so every one is equally likely. */
-const PASSWORD_ALPHABET = 'abcdefghijkmnpqrstuvwxyz23456789';
-const PASSWORD_GROUPS = 4, GROUP_LENGTH = 5;
 let fields = 0;
 
 /**
@@ -64,8 +62,7 @@ export function passwordField(label) {
     toggle.textContent = t(visible ? 'password.hide' : 'password.show');
   }
   const generate = button(t('password.generate'), () => {
-    input.value = Array.from({length: PASSWORD_GROUPS}, () =>
-      Array.from(crypto.getRandomValues(new Uint8Array(GROUP_LENGTH)), (byte) => PASSWORD_ALPHABET[byte % PASSWORD_ALPHABET.length]).join('')).join('-');
+    input.value = generateSecret();
     reveal(true);
     input.select();
   });
