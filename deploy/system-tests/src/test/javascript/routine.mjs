@@ -125,6 +125,26 @@ async function operators() {
   await row("eyes").waitFor({ state: "detached" });
 }
 
+async function secretRotation() {
+  await open("Call bridges");
+  await button("Rotate secret: cb1").click();
+  await submit("Rotate secret");
+  assert.match(await dialog.locator("code").innerText(), /\S{16}/);
+  await check("rotation-start");
+  await finish("Close");
+  await row("cb1.").getByText("old secret still valid").waitFor();
+  await row("cb1.").getByText("connected", { exact: true }).waitFor();
+  await check("bridges");
+  await button("Retire old secret: cb1").click();
+  await text("These programs still use the old secret");
+  await submit("Retire old secret");
+  await dialog.getByRole("alert").waitFor();
+  await check("rotation-retire");
+  await request("RECONNECT WITH THE NEW SECRET");
+  await finish("Retire old secret");
+  await button("Rotate secret: cb1").waitFor();
+}
+
 async function harmlessForms() {
   for (const words of ["user add", "user role"]) {
     await openCommand(words);
@@ -257,5 +277,5 @@ async function lostQuorum() {
   assert.equal(await page.getByRole("link", { name: "Check my network" }).count(), 0);
 }
 
-await runSteps(setup, [firstDashboard, backups, scheduledBackup, operators, harmlessForms, unansweredRequests, settingsExport, keyboardAlone, drain,
+await runSteps(setup, [firstDashboard, backups, scheduledBackup, operators, secretRotation, harmlessForms, unansweredRequests, settingsExport, keyboardAlone, drain,
   alarmAndWebhook, lostQuorum]);

@@ -4,9 +4,11 @@ import {commandLine, copyableText, emptyState, english, statusBadge} from '../..
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
 import {instanceList} from './bridge-instances.js';
+import {trafficList} from './bridge-traffic.js';
 import {connectionBadge, markUnknown} from './connection-state.js';
 import {addGateway, convertToGateway, gatewayList} from './gateways.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
+import {rotationAction, rotationBadge} from './secret-rotation.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, yesOrNo} from './ui/layout.js';
@@ -19,6 +21,7 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {string | null} domain
  * @property {string} [secret]
  * @property {string} [fingerprint]
+ * @property {string} [oldFingerprint] only during a rotation
  * @property {boolean} [managesUsers]
  * @property {boolean} [pool]
  * @property {boolean} [handover]
@@ -42,7 +45,7 @@ export function show(view) {
       {name: t('state'), cell: state},
       {name: t('node'), cell: ({connectedTo = [], pool}) => formatList(pool ? connectedTo : connectedTo.slice(0, 1))},
       {name: t('standby-nodes'), cell: ({connectedTo = [], pool}) => formatList(pool ? [] : connectedTo.slice(1))},
-      {name: t('bridge.fingerprint'), cell: (bridge) => bridge.fingerprint && identifier(bridge.fingerprint)},
+      {name: t('bridge.fingerprint'), cell: (bridge) => el('div', {}, identifier(bridge.fingerprint ?? ''), rotationBadge(bridge))},
       {name: t('bridge.manages'), cell: (bridge) => yesOrNo(Boolean(bridge.managesUsers))}]},
     empty: () => emptyState(t('bridges.none'), el('span', {}, t('bridges.setup')), commandLine('trestle bridge init'))});
 
@@ -54,6 +57,7 @@ export function show(view) {
     const name = bridge.callbridge;
     return [rowAction('test', t('test'), name, () => test(name)), ...forAdmins(
       rowAction('secret', t('bridge.secret.show'), name, () => showSecret(name)),
+      rotationAction('xmpp callbridge', name, bridge, list.refresh),
       rowAction('permissions', t('bridge.permissions'), name, () => changePermissions(bridge).then(list.refresh)),
       rowAction('pool', t('pool'), name, () => changePool(bridge).then(() => Promise.all([list.refresh(), instances.refresh()]))),
       rowAction('convert', t('gateway.convert'), name, () => convertToGateway(name).then(() => Promise.all([list.refresh(), gateways.refresh()]))),
@@ -62,7 +66,7 @@ export function show(view) {
 
   showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'),
     actions: forAdmins(button(t('gateway.add'), () => addGateway().then(gateways.refresh)), button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
-  card('', list.element), card(t('gateways'), gateways.element), card(t('instances'), instances.element));
+  card('', list.element), card(t('traffic'), trafficList(view.signal).element), card(t('instances'), instances.element), card(t('gateways'), gateways.element));
 }
 
 /** @param {import('./ui/paged-list.js').PageRequest} request */

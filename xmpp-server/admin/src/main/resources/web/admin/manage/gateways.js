@@ -4,6 +4,7 @@ import {copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
 import {connectionBadge, markUnknown} from './connection-state.js';
+import {rotationAction, rotationBadge} from './secret-rotation.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
 import {facts, forAdmins, identifier, yesOrNo} from './ui/layout.js';
@@ -17,6 +18,7 @@ import {rowAction} from './ui/table.js';
  * @property {string} [secret]
  * @property {string[]} privileges
  * @property {boolean} federated
+ * @property {string} [oldFingerprint] only during a rotation
  * @property {string[]} [connectedTo]
  */
 
@@ -31,7 +33,7 @@ export function gatewayList(signal) {
     signal, pollMillis: 5000, load,
     table: {label: t('gateways'), actions, columns: [
       {name: t('address'), cell: addressOf},
-      {name: t('state'), cell: (/** @type {Gateway} */ gateway) => connectionBadge(gateway)},
+      {name: t('state'), cell: (/** @type {Gateway} */ gateway) => el('div', {}, connectionBadge(gateway), rotationBadge(gateway))},
       {name: t('node'), cell: (gateway) => gateway.connectedTo?.[0]},
       {name: t('gateway.privileges'), cell: (gateway) => identifier(gateway.privileges.join(' '))},
       {name: t('gateway.federated'), cell: (gateway) => yesOrNo(gateway.federated)}]},
@@ -45,6 +47,7 @@ export function gatewayList(signal) {
     const name = gateway.component;
     return forAdmins(
       rowAction('secret', t('bridge.secret.show'), name, () => showSecret(name)),
+      rotationAction('xmpp component', name, gateway, list.refresh),
       rowAction('permissions', t('bridge.permissions'), name, () => changePermissions(gateway).then(list.refresh)),
       rowAction('delete', t('delete'), name, () => remove(name).then(list.refresh)));
   }

@@ -52,8 +52,8 @@ final class RoutineWorkIT {
             NodeProcess node = cluster.node(1);
             node.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
             cluster.addUser("alice", PASSWORD);
-            String secret = cluster.addBridge("cb1");
-            bridges.add(TestComponent.connect(cluster.components(2), BRIDGE, secret));
+            cluster.addBridge("cb1");
+            connectBridge(cluster, 2);
             assertTrue(node.command("dns", "check").contains("need no DNS records"));
 
             List<String> steps = PageScript.run(
@@ -63,7 +63,7 @@ final class RoutineWorkIT {
                     "https://" + node.address() + ":" + node.sharedPort() + "/");
 
             assertEquals(
-                    "firstDashboard backups scheduledBackup operators harmlessForms unansweredRequests settingsExport keyboardAlone drain "
+                    "firstDashboard backups scheduledBackup operators secretRotation harmlessForms unansweredRequests settingsExport keyboardAlone drain "
                             + "alarmAndWebhook lostQuorum",
                     String.join(" ", steps));
         } finally {
@@ -86,7 +86,18 @@ final class RoutineWorkIT {
                         Await.TIMEOUT,
                         () -> "the webhook has the alarm: " + notifications,
                         () -> notifications.stream().anyMatch(body -> body.contains("xmppClusterPeerMissing") && body.contains("node3"))),
-                "CONNECT TO NODE1", () -> connect(cluster),
+                "RECONNECT WITH THE NEW SECRET", () -> {
+                    connectBridge(cluster, 2);
+                    bridges.remove(0).close();
+                    Await.untilTrue(
+                            Await.TIMEOUT,
+                            () -> "nobody uses the old secret",
+                            () -> node.command("xmpp", "callbridge", "status", "--json").contains("\"users\":[]"));
+                },
+                "CONNECT TO NODE1", () -> {
+                    connectBridge(cluster, 1);
+                    clients.add(TestClient.login(node, "alice", PASSWORD, "desk"));
+                },
                 "KILL NODE2", cluster.node(2)::kill,
                 "RESTART NODE1", () -> {
                     node.kill();
@@ -96,18 +107,18 @@ final class RoutineWorkIT {
                 "EXPECT NO CONNECTIONS", () -> assertNoConnections(node));
     }
 
-    private void connect(ProcessCluster cluster) throws Exception {
-        NodeProcess node = cluster.node(1);
-        String secret = node.command("xmpp", "callbridge", "list", "--show-secrets").replaceFirst("(?s).*?Secret +: (\\S+).*", "$1");
-        bridges.add(TestComponent.connect(cluster.components(1), BRIDGE, secret));
-        clients.add(TestClient.login(node, "alice", PASSWORD, "desk"));
+    private void connectBridge(ProcessCluster cluster, int node) throws Exception {
+        String secret = cluster.node(1)
+                .command("xmpp", "callbridge", "list", "--show-secrets", "--json")
+                .replaceFirst("(?s).*?\"secret\":\"([^\"]+).*", "$1");
+        bridges.add(TestComponent.connect(cluster.components(node), BRIDGE, secret));
     }
 
     private static void assertNoConnections(NodeProcess node) {
         Await.untilTrue(Await.TIMEOUT, () -> "the node has lost its quorum", () -> node.state().equals("NO QUORUM"));
         for (String command : List.of("xmpp callbridge list", "xmpp callbridge status", "xmpp user list", "xmpp load")) {
             String answer = node.command((command + " --json").split(" "));
-            assertFalse(answer.matches("(?s).*\"(connectedTo|sessions\":\\d|nodes\":\\[\"|role\":\"active).*"), answer);
+            assertFalse(answer.matches("(?s).*\"(connectedTo\":\\[\"|sessions\":\\d|nodes\":\\[\"|role\":\"active).*"), answer);
         }
     }
 
