@@ -51,10 +51,10 @@ const notes = new WeakMap();
 export const notesOf = (result) => notes.get(result) ?? [];
 
 /**
- * Returns whether a result is only what a node without a quorum last knew.
+ * Returns whether a result is only what the node last knew, because it cannot reach a quorum.
  * @param {any} result
  */
-export const isLastKnown = (result) => notesOf(result).some((note) => note.startsWith('this node has no quorum'));
+export const isLastKnown = (result) => notesOf(result).some((note) => note.includes('its last known state'));
 
 /**
  * Attaches the warnings of a result to a value that was derived from it.

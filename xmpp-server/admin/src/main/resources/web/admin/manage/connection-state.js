@@ -13,4 +13,4 @@ export const markUnknown = (result, rows) => rows.map((row) => ({...row, isUnkno
 
 /** @param {{connectedTo?: string[], isUnknown?: boolean}} row */
 export const connectionBadge = ({connectedTo, isUnknown}) =>
-  (connectedTo ? statusBadge('well', t('bridge.connected')) : statusBadge('rest', t(isUnknown ? 'bridge.unknown' : 'bridge.not-connected')));
+  (connectedTo && !isUnknown ? statusBadge('well', t('bridge.connected')) : statusBadge('rest', t(isUnknown ? 'bridge.unknown' : 'bridge.not-connected')));
