@@ -79,7 +79,15 @@ final class NodeDiagnostics implements AutoCloseable {
         this.dns = new DnsCommands.Dependencies(
                 services.changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
-                cluster, settings, callBridges, services.journal, resolvedRefusals, resolver, clusterQuery, config.node().componentPort(), threads));
+                cluster,
+                settings,
+                callBridges,
+                services.journal,
+                resolvedRefusals,
+                resolver,
+                clusterQuery,
+                config.node().componentPort(),
+                threads));
         this.portProbe = new PortProbe(new PortProbe.Parts(
                 cluster,
                 clusterQuery,

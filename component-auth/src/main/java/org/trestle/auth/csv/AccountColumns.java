@@ -59,7 +59,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             return address == 0;
         }
         String name = ColumnNames.of(heading).get(address);
-        return ColumnNames.JID.contains(name) || ColumnNames.USER.contains(name) || ColumnNames.PLAIN_ADDRESS.contains(name);
+        return ColumnNames.JID.contains(name)
+                || ColumnNames.USER.contains(name)
+                || ColumnNames.PLAIN_ADDRESS.contains(name);
     }
 
     /** Returns whether a row is the heading or a repetition of it, as in exports that were concatenated. */

@@ -44,16 +44,21 @@ final class PartitionedPagesIT {
         Programs.need("ip", "nft");
         try (Namespaces network = openNetwork();
                 ZoneServer zone = new ZoneServer(network.address(HOST), 53);
-                ProcessCluster cluster = ProcessCluster.of(5222, network::address, network::wrapper).withCheapJava()) {
+                ProcessCluster cluster = ProcessCluster.of(5222, network::address, network::wrapper)
+                        .withCheapJava()) {
             network.add(BROWSER);
-            List<String> addresses = cluster.nodes().stream().map(NodeProcess::address).toList();
-            zone.publish(addresses.stream().map(address -> JOIN_NAME + ". 300 IN A " + address).toList());
+            List<String> addresses =
+                    cluster.nodes().stream().map(NodeProcess::address).toList();
+            zone.publish(addresses.stream()
+                    .map(address -> JOIN_NAME + ". 300 IN A " + address)
+                    .toList());
             cluster.form();
             NodeProcess first = cluster.node(1);
             first.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
             first.command("space", "add", "Planning", "--call-id", "5000", "--passcode", "2468");
             first.command("space", "policy", "set", "--url", "https://" + JOIN_NAME + ":" + first.sharedPort());
-            try (BridgeProcess bridge = new BridgeProcess(first, "host", "trestle.bridge.media = mesh", network.wrapper(BROWSER))) {
+            try (BridgeProcess bridge =
+                    new BridgeProcess(first, "host", "trestle.bridge.media = mesh", network.wrapper(BROWSER))) {
                 bridge.start();
                 bridge.awaitReady();
                 List<String> steps = PageScript.run(

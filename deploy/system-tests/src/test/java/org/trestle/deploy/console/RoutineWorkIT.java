@@ -80,30 +80,39 @@ final class RoutineWorkIT {
         return Map.of(
                 "ADD A USER", () -> cluster.addUser("bob", PASSWORD),
                 "DELETE THE BACKUPS", this::deleteBackups,
-                "EXPECT A DRAIN", () -> assertTrue(node.command("node", "status", "--json").contains("\"draining\":true")),
+                "EXPECT A DRAIN",
+                        () -> assertTrue(
+                                node.command("node", "status", "--json").contains("\"draining\":true")),
                 "KILL NODE3", cluster.node(3)::kill,
-                "EXPECT THE WEBHOOK", () -> Await.untilTrue(
-                        Await.TIMEOUT,
-                        () -> "the webhook has the alarm: " + notifications,
-                        () -> notifications.stream().anyMatch(body -> body.contains("xmppClusterPeerMissing") && body.contains("node3"))),
-                "RECONNECT WITH THE NEW SECRET", () -> {
-                    connectBridge(cluster, 2);
-                    bridges.remove(0).close();
-                    Await.untilTrue(
-                            Await.TIMEOUT,
-                            () -> "nobody uses the old secret",
-                            () -> node.command("xmpp", "callbridge", "status", "--json").contains("\"users\":[]"));
-                },
-                "CONNECT TO NODE1", () -> {
-                    connectBridge(cluster, 1);
-                    clients.add(TestClient.login(node, "alice", PASSWORD, "desk"));
-                },
+                "EXPECT THE WEBHOOK",
+                        () -> Await.untilTrue(
+                                Await.TIMEOUT,
+                                () -> "the webhook has the alarm: " + notifications,
+                                () -> notifications.stream()
+                                        .anyMatch(body ->
+                                                body.contains("xmppClusterPeerMissing") && body.contains("node3"))),
+                "RECONNECT WITH THE NEW SECRET",
+                        () -> {
+                            connectBridge(cluster, 2);
+                            bridges.remove(0).close();
+                            Await.untilTrue(
+                                    Await.TIMEOUT,
+                                    () -> "nobody uses the old secret",
+                                    () -> node.command("xmpp", "callbridge", "status", "--json")
+                                            .contains("\"users\":[]"));
+                        },
+                "CONNECT TO NODE1",
+                        () -> {
+                            connectBridge(cluster, 1);
+                            clients.add(TestClient.login(node, "alice", PASSWORD, "desk"));
+                        },
                 "KILL NODE2", cluster.node(2)::kill,
-                "RESTART NODE1", () -> {
-                    node.kill();
-                    node.start();
-                    node.awaitConsole();
-                },
+                "RESTART NODE1",
+                        () -> {
+                            node.kill();
+                            node.start();
+                            node.awaitConsole();
+                        },
                 "EXPECT NO CONNECTIONS", () -> assertNoConnections(node));
     }
 
@@ -115,16 +124,23 @@ final class RoutineWorkIT {
     }
 
     private static void assertNoConnections(NodeProcess node) {
-        Await.untilTrue(Await.TIMEOUT, () -> "the node has lost its quorum", () -> node.state().equals("NO QUORUM"));
-        for (String command : List.of("xmpp callbridge list", "xmpp callbridge status", "xmpp user list", "xmpp load")) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "the node has lost its quorum",
+                () -> node.state().equals("NO QUORUM"));
+        for (String command :
+                List.of("xmpp callbridge list", "xmpp callbridge status", "xmpp user list", "xmpp load")) {
             String answer = node.command((command + " --json").split(" "));
-            assertFalse(answer.matches("(?s).*\"(connectedTo\":\\[\"|sessions\":\\d|nodes\":\\[\"|role\":\"active).*"), answer);
+            assertFalse(
+                    answer.matches("(?s).*\"(connectedTo\":\\[\"|sessions\":\\d|nodes\":\\[\"|role\":\"active).*"),
+                    answer);
         }
     }
 
     private void deleteBackups() throws IOException {
         try (Stream<Path> files = Files.list(backups)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".bak")).toList()) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".bak")).toList()) {
                 Files.delete(file);
             }
         }

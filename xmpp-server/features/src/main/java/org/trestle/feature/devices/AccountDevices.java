@@ -1,6 +1,5 @@
 package org.trestle.feature.devices;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +15,7 @@ import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.xmpp.session.DeviceNames;
 
 /** Finds the devices of an account by their FAST tokens, sessions and push registrations, and logs them out. Thread-safe. */

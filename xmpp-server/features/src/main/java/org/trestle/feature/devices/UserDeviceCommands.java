@@ -1,6 +1,5 @@
 package org.trestle.feature.devices;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.fast.FastToken;
@@ -16,6 +15,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */

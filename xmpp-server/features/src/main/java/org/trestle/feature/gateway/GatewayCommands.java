@@ -1,6 +1,5 @@
 package org.trestle.feature.gateway;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -34,6 +33,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
 

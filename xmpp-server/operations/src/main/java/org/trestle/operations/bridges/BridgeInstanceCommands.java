@@ -1,6 +1,5 @@
 package org.trestle.operations.bridges;
 
-import org.trestle.runtime.console.ReportedConnections;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.SecureRandom;
@@ -46,6 +45,7 @@ import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.RecipientBacklog;

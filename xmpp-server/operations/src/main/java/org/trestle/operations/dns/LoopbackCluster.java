@@ -15,7 +15,8 @@ import org.trestle.runtime.ports.NodePublicHostnameStore;
  * resolvers for its domain.
  */
 public final class LoopbackCluster {
-    public static final String NEEDS_NO_RECORDS = "the nodes listen only on loopback addresses, so they need no DNS records";
+    public static final String NEEDS_NO_RECORDS =
+            "the nodes listen only on loopback addresses, so they need no DNS records";
 
     private LoopbackCluster() {}
 

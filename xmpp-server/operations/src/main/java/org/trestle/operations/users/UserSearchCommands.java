@@ -1,6 +1,5 @@
 package org.trestle.operations.users;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.auth.accounts.Account;
@@ -12,7 +11,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.PageOptions;
-import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code xmpp user list}, which lists all users, or one page of those that match a filter. */

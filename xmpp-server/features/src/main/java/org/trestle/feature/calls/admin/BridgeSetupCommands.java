@@ -1,6 +1,5 @@
 package org.trestle.feature.calls.admin;
 
-import org.trestle.runtime.console.ReportedConnections;
 import com.typesafe.config.ConfigUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +28,7 @@ import org.trestle.runtime.console.GeneratedConfigFile;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.runtime.shell.ConsoleException;

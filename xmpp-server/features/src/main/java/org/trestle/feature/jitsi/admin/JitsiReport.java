@@ -1,6 +1,5 @@
 package org.trestle.feature.jitsi.admin;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -22,6 +21,7 @@ import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.xml.Element;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import org.trestle.runtime.console.ReportedConnections;
 
 /**
  * The status of one Jitsi Meet installation.
@@ -118,9 +118,10 @@ record JitsiReport(
             Accounts accounts,
             ClusterWideSettingsStore settings,
             boolean relays) {
-        List<String> focus = new ReportedConnections(cluster).bindings(installation.focus().toString()).stream()
-                .map(binding -> node(cluster, binding.node()))
-                .toList();
+        List<String> focus = new ReportedConnections(cluster)
+                .bindings(installation.focus().toString()).stream()
+                        .map(binding -> node(cluster, binding.node()))
+                        .toList();
         List<Occupant> brewery = Rooms.occupants(cluster.tables(), installation.brewery());
         List<Bridge> bridges = bridges(cluster, installation);
         List<String> missing = new ArrayList<>();

@@ -1,9 +1,9 @@
 package org.trestle.operations.diagnostics.monitoring;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.operations.sessions.ClusterQueryResult;
 import org.trestle.operations.sessions.UserLog;
@@ -114,7 +114,8 @@ public final class ActivityCommands implements Subsystem {
         List<String> silent = new CopyOnWriteArrayList<>();
         ActivityRange range = Await.done(monitor.rates(length, silent::addAll), TIMEOUT);
         if (!silent.isEmpty()) {
-            request.progress("the figures, also those of the past, omit " + String.join(", ", silent) + ", which did not answer");
+            request.progress("the figures, also those of the past, omit " + String.join(", ", silent)
+                    + ", which did not answer");
         }
         return range;
     }

@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.monitoring;
 
-import java.util.function.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
@@ -128,12 +128,11 @@ public final class ActivityMonitor implements AutoCloseable {
     /** Returns the summed activity of all nodes during the last {@code length}. */
     CompletionStage<ActivityRange> rates(Duration length, Consumer<List<String>> silentNodes) {
         long now = ActivityHistory.slot(timers.now());
-        return query.query(RATES, Long.toString(length.toSeconds()))
-                .thenApply(answers -> {
-                    silentNodes.accept(answers.unresponsive());
-                    return ActivityRange.of(
-                        answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now);
-                });
+        return query.query(RATES, Long.toString(length.toSeconds())).thenApply(answers -> {
+            silentNodes.accept(answers.unresponsive());
+            return ActivityRange.of(
+                    answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now);
+        });
     }
 
     /**

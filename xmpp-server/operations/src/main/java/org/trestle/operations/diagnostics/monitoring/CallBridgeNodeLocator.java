@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.monitoring;
 
-import org.trestle.runtime.console.ReportedConnections;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -11,6 +10,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.runtime.console.ReportedConnections;
 
 /** Uses the replicated session directory to find the nodes to which each call bridge is connected. */
 public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, ClusterWideSettingsStore settings) {
@@ -32,10 +32,11 @@ public record CallBridgeNodeLocator(Cluster cluster, CallBridges callBridges, Cl
         for (CallBridge bridge : callBridges.list()) {
             List<String> addresses = ComponentAddresses.all(bridge.name(), domains);
             for (String jid : addresses) {
-                List<String> nodes = new ReportedConnections(cluster).attachments(jid).stream()
-                        .map(ComponentConnectionEntry::node)
-                        .map(this::name)
-                        .toList();
+                List<String> nodes = new ReportedConnections(cluster)
+                        .attachments(jid).stream()
+                                .map(ComponentConnectionEntry::node)
+                                .map(this::name)
+                                .toList();
                 if (!nodes.isEmpty() || jid.equals(addresses.get(0))) {
                     boolean isPool = callBridges.isPool(bridge.name());
                     locations.add(new Location(

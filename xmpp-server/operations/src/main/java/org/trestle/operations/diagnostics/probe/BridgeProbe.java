@@ -1,7 +1,5 @@
 package org.trestle.operations.diagnostics.probe;
 
-import org.trestle.runtime.console.ReportedConnections;
-import org.trestle.operations.dns.LoopbackCluster;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,11 +24,13 @@ import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.ComponentArguments;
+import org.trestle.operations.dns.LoopbackCluster;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.operations.sessions.LoginJournal;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.console.ReportedConnections;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 
@@ -215,7 +215,8 @@ public final class BridgeProbe {
      */
     private ProbeStep secret(String jid, CallBridge bridge) {
         String known = "this node knows the secret " + bridge.fingerprint();
-        boolean isConnected = !new ReportedConnections(parts.cluster()).attachments(jid).isEmpty();
+        boolean isConnected =
+                !new ReportedConnections(parts.cluster()).attachments(jid).isEmpty();
         String refused = isConnected ? null : refused(bridge.name(), jid);
         if (refused != null) {
             return ProbeStep.failed("secret", known + ", and the call bridge was refused here: " + refused);
