@@ -22,6 +22,9 @@ public final class FakeServices implements ExtDiscoServiceProvider {
         listeners.forEach(Runnable::run);
     }
 
+    /** The principal for which credentials were last requested. */
+    public volatile @Nullable Principal lastPayer;
+
     @Override
     public List<Service> services() {
         return services;
@@ -36,6 +39,7 @@ public final class FakeServices implements ExtDiscoServiceProvider {
 
     @Override
     public Logins logins(String name, String loginReference, Principal payer) {
+        lastPayer = payer;
         Login all = login(name);
         return service -> service.equals(WITH_ITS_OWN) ? new Login("everybody", "secret", null) : all;
     }

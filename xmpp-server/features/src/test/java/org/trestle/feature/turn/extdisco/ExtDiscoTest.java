@@ -1,5 +1,7 @@
 package org.trestle.feature.turn.extdisco;
 
+import org.trestle.cluster.api.Cluster;
+import org.trestle.base.budget.Principal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -91,6 +93,21 @@ final class ExtDiscoTest {
         assertEquals("1800000000:alice@" + TestCluster.DOMAIN, turn.attribute("username"));
         assertEquals("password of alice@" + TestCluster.DOMAIN, turn.attribute("password"));
         assertEquals("2027-01-15T08:00:00Z", turn.attribute("expires"));
+    }
+
+    @Test
+    void aCallBridgeHasItsOwnShareOnceEveryRelayKnowsIt() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        Jid call = Jid.of("standup@" + bridge.jid);
+        Iq request = Iq.of(Iq.Type.GET, call, Jid.of(TestCluster.DOMAIN), "1", services());
+        bridge.send(request);
+        bridge.expectIq(Iq.Type.RESULT, "1");
+        assertEquals(Principal.component(bridge.jid.toString()), cluster.services.lastPayer);
+
+        cluster.node(0).maxLevel = Cluster.LEVEL_BRIDGE_RELAY_SHARES - 1;
+        bridge.send(request);
+        bridge.expectIq(Iq.Type.RESULT, "1");
+        assertEquals(Principal.SERVER, cluster.services.lastPayer);
     }
 
     @Test
