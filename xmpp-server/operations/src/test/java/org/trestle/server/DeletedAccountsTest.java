@@ -238,14 +238,14 @@ final class DeletedAccountsTest extends RoomFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"member", "none"})
-    void aRoomWithoutOwnersStaysPersistentOnlyIfItHasMembers(String remaining) throws Exception {
+    void aRoomWithoutOwnersStaysPersistent(String remaining) throws Exception {
         affiliate(KIM, "owner");
         affiliate("alice@trestle.test", remaining);
 
         await(accounts.del(KIM));
         awaitCleanup();
 
-        assertHas(remaining.equals("member") ? "muc_persistent" : "muc_temporary", get(bob, INFO));
+        assertHas("muc_persistent", get(bob, INFO));
         assertRefused(Condition.FORBIDDEN, list("outcast"));
     }
 

@@ -100,7 +100,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                 .put(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED, new byte[0])
                 .build();
         return affiliations
-                .removeOrphaned(jid -> !names.isTracked() && names.isOrphaned(jid))
+                .removeDeleted(jid -> !names.isTracked() && names.isOrphaned(jid))
                 .thenCompose(done -> cluster.tables().commit(marker))
                 .thenAccept(outcome -> {});
     }

@@ -91,7 +91,7 @@ final class RoomCleanupTest extends RoomBudgetFixture {
         RoomRows.persistentRoom(tables, room("kept2"), Map.of("bob@trestle.test", Affiliation.MEMBER));
         RoomRows.persistentRoom(tables, room("kept3"), Map.of(lookalike, Affiliation.OWNER));
         RoomRows.persistentRoom(tables, room("kept4"), Map.of("deleted@trestle.test", Affiliation.OWNER));
-        await(new AffiliationCleaner(tables, Runnable::run).removeOrphaned("deleted@trestle.test"::equals));
+        await(new AffiliationCleaner(tables, Runnable::run).removeDeleted("deleted@trestle.test"::equals));
         commit(Change.of().put("of-room.names", room("kept1") + "/" + gone, new byte[] {'n'}));
 
         advance(CLEANUP_PERIOD);

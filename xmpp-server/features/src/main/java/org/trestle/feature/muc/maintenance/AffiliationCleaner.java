@@ -28,32 +28,26 @@ import org.trestle.protocol.jid.BareJid;
  * read, and each write succeeds only if that row is unchanged.
  */
 public record AffiliationCleaner(Tables tables, Executor executor) {
-    /**
-     * Removes the affiliations and reserved nicknames of the JIDs that {@code deleted} matches. A room that is left
-     * without any owner, administrator or member becomes temporary.
-     */
-    public CompletionStage<Void> removeDeleted(Predicate<String> deleted) {
-        return clean(deleted, true);
-    }
-
-    /**
-     * Like {@link #removeDeleted}, for accounts that were deleted at an unknown time in the past. Unlike that method,
-     * it never makes a persistent room temporary, because the room may have been in use since the deletion.
-     */
-    public CompletionStage<Void> removeOrphaned(Predicate<String> orphaned) {
-        return clean(orphaned, false);
-    }
-
-    /** Removes the affiliation and the reserved nickname of one account from one room, which stays persistent. */
+    /** Removes the affiliation and the reserved nickname of one account from one room. */
     CompletionStage<Void> remove(String address, String jid) {
-        return RoomUpdate.apply(tables, executor, address, room -> without(room, jid::equals, false))
+        // A room from an earlier release has no recorded creator, and would count as anonymous without its owner.
+        CompletionStage<Void> charged = RoomMemoryQuotaCalculator.creator(tables, address, null) == null
+                ? chargeToItself(address)
+                : CompletableFuture.completedFuture(null);
+        return charged.thenComposeAsync(
+                        done -> RoomUpdate.apply(tables, executor, address, room -> without(room, jid::equals)),
+                        executor)
                 .thenCompose(done -> {
                     Row nickname = tables.get(ReservedNicknames.TABLE, address + "/" + jid);
                     return nickname == null ? CompletableFuture.completedFuture(null) : releaseNickname(nickname);
                 });
     }
 
-    private CompletionStage<Void> clean(Predicate<String> deleted, boolean releaseRooms) {
+    /**
+     * Removes the affiliations and reserved nicknames of the JIDs that {@code deleted} matches. A persistent room stays
+     * persistent even without an owner, because it has other users' messages.
+     */
+    public CompletionStage<Void> removeDeleted(Predicate<String> deleted) {
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
         for (Row row : tables.rows(RoomStore.ROOMS)) {
             Room stored = Room.decode(row);
@@ -66,8 +60,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
             }
             if (!holders(stored, deleted).isEmpty()) {
                 steps = steps.thenComposeAsync(
-                        done -> RoomUpdate.apply(
-                                tables, executor, row.key(), room -> without(room, deleted, releaseRooms)),
+                        done -> RoomUpdate.apply(tables, executor, row.key(), room -> without(room, deleted)),
                         executor);
             }
         }
@@ -108,7 +101,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
                 .toList();
     }
 
-    private static Room without(Room before, Predicate<String> deleted, boolean releaseRooms) {
+    private static Room without(Room before, Predicate<String> deleted) {
         Room room = before.with(holders(before, deleted), Affiliation.NONE);
         if (room.equals(before) || room.affiliations().containsValue(Affiliation.OWNER)) {
             return room;
@@ -121,7 +114,6 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
                 return room.with(each.getKey(), Affiliation.OWNER);
             }
         }
-        boolean abandoned = room.config().persistent() && !room.affiliations().containsValue(Affiliation.MEMBER);
-        return releaseRooms && abandoned ? RoomUpdate.temporary(room) : room;
+        return room;
     }
 }
