@@ -127,13 +127,11 @@ final class LdapDomain {
                                 + " --adopt\" links such accounts to the directory");
                 return PasswordVerdict.refused(LoginRefusal.WRONG_PASSWORD);
             } else if (account.link() != null && !account.link().entryId().equals(user.entryId())) {
-                if (!replace(user)) {
-                    trace.record(
-                            LdapLoginStep.ACCOUNT,
-                            false,
-                            "the account belongs to an earlier entry with this name; \"xmpp ldap status\" shows what to do");
-                    return PasswordVerdict.refused(LoginRefusal.DISABLED);
-                }
+                trace.record(
+                        LdapLoginStep.ACCOUNT,
+                        false,
+                        "the account belongs to an earlier entry with this name; \"xmpp ldap status\" shows what to do");
+                return PasswordVerdict.refused(LoginRefusal.DISABLED);
             } else if (!user.link().equals(account.link()) || account.status().suspended()) {
                 writer.update(List.of(SyncPlan.Update.of(account, user)));
             } else if (account.status().isBlocked(timers.now())) {
@@ -175,26 +173,6 @@ final class LdapDomain {
         // one, the client gets no token yet. The password of a new user is recent too, but has no predecessor.
         boolean mayBePrevious = previousValidUntil != null && revocations.minGeneration(writer.jid(user)) > 0;
         return new PasswordVerdict(null, user.link().passwordVersion(), until, !graceLogin && !mayBePrevious);
-    }
-
-    /**
-     * Replaces the account of a login name that now belongs to a different LDAP entry. It first reads the whole
-     * directory, and returns false without a change if the operator must confirm the replacement, for example because
-     * many entry IDs have changed.
-     */
-    private boolean replace(LdapUser user) throws LdapFailure, ConsoleException {
-        Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
-        ExternalAccountStore.AccountState former = linked.get(user.name());
-        if (former == null || Objects.requireNonNull(former.link()).entryId().equals(user.entryId())) {
-            return true;
-        }
-        boolean approved = plan(linked, Set.of()).successors.stream()
-                .anyMatch(each ->
-                        each.name().equals(user.name()) && each.entryId().equals(user.entryId()));
-        if (approved) {
-            writer.replace(user, former);
-        }
-        return approved;
     }
 
     private SyncPlan plan(Map<String, ExternalAccountStore.AccountState> linked, Set<SyncPlan.Approval> approvals)

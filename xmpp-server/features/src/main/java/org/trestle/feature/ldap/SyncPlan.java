@@ -13,8 +13,8 @@ import org.trestle.auth.ldap.LdapUser;
 import org.trestle.auth.ldap.LdapUserListing;
 
 /**
- * The changes that make a domain's accounts match a listing of its LDAP directory. Mass changes that may result from a
- * fault in the directory are not applied; they are reported as problems for the operator to confirm.
+ * The changes that make a domain's accounts match a listing of its LDAP directory. Deletions, and mass changes that may result from a
+ * fault in the directory, are not applied; they are reported as problems for the operator to confirm.
  */
 final class SyncPlan {
     private static final int MAX_NAMES_SHOWN = 5;
@@ -22,8 +22,7 @@ final class SyncPlan {
 
     /**
      * A special value for the password marker in an account's link to its LDAP entry. It means that the entry's ID has
-     * changed and that the operator has not yet decided what to do. Later synchronizations do not delete such an
-     * account.
+     * changed and that the operator has not yet decided what to do.
      */
     private static final String HELD_MARKER = "held";
 
@@ -41,7 +40,7 @@ final class SyncPlan {
         KEEP_DATA,
         /**
          * The operator confirms that the LDAP entries whose IDs have changed belong to different people. The old
-         * accounts are deleted, however many there are.
+         * accounts are deleted.
          */
         DELETE_DATA,
         /** The operator confirms that each local account is to be linked to the LDAP entry with the same name. */
@@ -100,12 +99,6 @@ final class SyncPlan {
     private final List<ExternalAccountStore.AccountState> missing = new ArrayList<>();
     private final List<String> unusable = new ArrayList<>();
     private boolean reliable;
-
-    /**
-     * Whether the suspension of users who are missing from the LDAP directory was postponed. This happens when so many
-     * are missing that the directory may be in the middle of a rebuild.
-     */
-    private boolean missingHeld;
 
     /**
      * Plans the changes that make the accounts match the directory listing.
@@ -260,7 +253,7 @@ final class SyncPlan {
                 missing.size(), before, listing.users().isEmpty());
         if (suspicious && !approvals.contains(Approval.SUSPEND_MISSING)) {
             reliable = false;
-            missingHeld = true;
+
             problems.add(missing.size() + " of " + before
                     + " users have disappeared from the directory or its required group, and were not suspended; if that is intended, run \"xmpp ldap sync "
                     + domain + " --suspend-missing\"");
@@ -270,27 +263,25 @@ final class SyncPlan {
     }
 
     /**
-     * Decides what happens to accounts whose login name now belongs to an LDAP entry with a different ID. Normally such
-     * an account is replaced. If many are affected, they are only suspended until the operator decides, because a
-     * rebuilt directory gives every entry a new ID.
+     * Decides what happens to accounts whose login name now belongs to an LDAP entry with a different ID. They are
+     * suspended until the operator decides, because an entry that is deleted and added again gets a new ID too.
      */
     private void decideSuccessors(Map<String, ExternalAccountStore.AccountState> linked) {
         int count = successors.size();
         if (count == 0) {
             return;
         }
-        boolean suspicious = missingHeld
-                || count >= MassSuspensionGuard.SUSPICIOUS_COUNT
-                || (count > 1 && count * 2 >= linked.size());
         if (approvals.contains(Approval.KEEP_DATA)) {
             successors.forEach(user -> update(Objects.requireNonNull(linked.get(user.name())), user));
             successors.clear();
-        } else if (approvals.contains(Approval.DELETE_DATA)
-                || !(suspicious || successors.stream().anyMatch(user -> isHeld(linked.get(user.name()))))) {
+        } else if (approvals.contains(Approval.DELETE_DATA)) {
             active.addAll(successors);
         } else {
-            reliable = false;
-            problems.add("the entries of " + count + " users have new IDs, so their accounts are suspended: "
+            // A few waiting users must not stop the updates of everybody's groups, but a rebuilt directory does.
+            reliable &= count < MassSuspensionGuard.SUSPICIOUS_COUNT && (count == 1 || count * 2 < linked.size());
+            problems.add((count == 1
+                            ? "the entry of 1 user has a new ID, so the account is suspended: "
+                            : "the entries of " + count + " users have new IDs, so their accounts are suspended: ")
                     + abbreviate(successors.stream().map(LdapUser::name).toList()) + "; run \"xmpp ldap sync " + domain
                     + " --keep-data\" if they are the same people, or \"xmpp ldap sync " + domain
                     + " --delete-data\" if they are not");

@@ -64,8 +64,9 @@ final class LdapSyncTest extends LdapFixture {
         ldap.delete("alice");
         ldap.addUser("alice");
         if (synchronizedFirst) {
-            assertContains(sync(""), "replaced: 1");
+            assertContains(sync(""), "FAILURE", "replaced: 0");
         }
+        assertContains(sync("--delete-data"), "replaced: 1");
         Wire successor = session("alice");
         assertFalse(roster(successor).contains("friend"));
         String stored = successor
@@ -81,6 +82,31 @@ final class LdapSyncTest extends LdapFixture {
         former.until("<stream:error>");
         assertEquals("not-authorized", logInWithToken("alice", token));
         assertFalse(accounts().isAdmin("alice@trestle.test"));
+    }
+
+    @Test
+    void anEntryThatIsAddedAgainKeepsItsDataUntilTheOperatorDecides() throws Exception {
+        SIX.forEach(ldap::addUser);
+        ldap.add("Team", "objectClass: posixGroup", "memberUid: bob", "memberUid: carol", "memberUid: dave");
+        configure("--roster-groups (objectClass=posixGroup)");
+        sync("");
+        Wire alice = session("alice");
+        addContact(alice, "friend@example.org", "Friends");
+        assertContains(roster(session("bob")), "carol@");
+
+        ldap.delete("alice");
+        ldap.addUser("alice");
+        ldap.set("Team", "memberUid", "bob", "dave");
+
+        assertEquals("account-disabled", logIn("alice", "secret"));
+        assertContains(sync(""), "FAILURE", "1 user has a new ID", "replaced: 0");
+        alice.until("<policy-violation");
+        assertEquals(
+                List.of(LdapService.LDAP_SYNC_INCOMPLETE),
+                service().now().stream().map(Alarm::type).toList());
+        assertFalse(roster(session("bob")).contains("carol@"), "the others' groups still follow the directory");
+        assertContains(sync("--keep-data"), "SUCCESS");
+        assertContains(roster(session("alice")), "friend@example.org");
     }
 
     @Test
