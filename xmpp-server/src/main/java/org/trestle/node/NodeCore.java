@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.pki.ClusterIdentityProbe;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
@@ -22,6 +24,7 @@ import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.LiveOriginalGuard;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.backup.TrialIsolation;
 import org.trestle.operations.certificates.CertificateCapability;
@@ -234,7 +237,8 @@ final class NodeCore {
                 services.turn,
                 services.changes,
                 access.accounts,
-                access.deletedNames);
+                access.deletedNames,
+                new LiveOriginalGuard(cluster, member -> ClusterIdentityProbe.probe(member, Instant.now())));
     }
 
     DrainCapability.Parts forDrains() {

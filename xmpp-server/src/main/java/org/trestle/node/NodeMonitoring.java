@@ -140,7 +140,7 @@ final class NodeMonitoring {
                                 services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
                         PostgresCommands.alarms(config.node().name(), runtime.database),
-                        new UnfinishedRestoreAlarms(cluster, timers::now),
+                        new UnfinishedRestoreAlarms(cluster),
                         ConfiguredSecrets.watch(options, timers::nanos),
                         new DrainAlarms(cluster),
                         restarts,

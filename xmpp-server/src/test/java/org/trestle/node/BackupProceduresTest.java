@@ -10,7 +10,9 @@ import static org.trestle.node.BackupTerminal.assertContains;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
@@ -81,7 +85,7 @@ final class BackupProceduresTest {
     }
 
     private List<String> alarms() {
-        return new UnfinishedRestoreAlarms(node.cluster(), () -> Instant.parse("2026-11-21T16:00:00Z"))
+        return new UnfinishedRestoreAlarms(node.cluster())
                 .now().stream().map(Alarm::type).toList();
     }
 
@@ -260,6 +264,53 @@ final class BackupProceduresTest {
         assertTrue(node.accounts().exists("new@example.com"));
         assertEquals(List.of(), alarms());
         run(1, "backup restore night");
+    }
+
+    @Test
+    void aRestoreThatWasInterruptedInAClusterIsReportedAndContinuesAtAnyAge() throws IOException {
+        interrupt("backup restore night --force");
+        node.initialize(step -> {});
+        byte[] stage = node.tables.get(".restore", "stage").value().clone();
+        Arrays.fill(stage, stage.length - Long.BYTES, stage.length, (byte) 0); // It was recorded in 1970.
+        node.tables.commit(Change.of().put(".restore", "stage", stage).build());
+
+        assertEquals(List.of(UnfinishedRestoreAlarms.RESTORE_UNFINISHED), alarms());
+        assertContains("that an unfinished restore", run(3, "backup snapshot morning"));
+        assertContains("continuing the interrupted restore", run(0, "backup restore night"));
+        assertEquals(SAVED, section.notes);
+        assertEquals(List.of(), alarms());
+        run(0, "backup snapshot noon");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restore", "rollback"})
+    void anOperatorWhoHasLostTheBackupCanAcceptTheLoss(String command) throws IOException {
+        delete(ANN);
+        delete(SAM);
+        interrupt("backup " + command + " night --force");
+        run(0, "xmpp user disable ann");
+        run(3, "backup snapshot morning");
+
+        assertContains(
+                "would only give up the stored data that an unfinished " + command, run(1, "backup rollback morning"));
+        assertEquals(List.of(UnfinishedRestoreAlarms.RESTORE_UNFINISHED), alarms());
+        assertContains("has given up", run(0, "backup rollback morning --force"));
+        assertEquals(List.of(), alarms());
+        assertEquals(Set.of(ANN), section.notes.keySet());
+        run(0, "backup snapshot noon");
+    }
+
+    @Test
+    void aRestoreIsRefusedWhileTheOriginalRunsButNotByANewNodeAtItsAddress() throws IOException {
+        section.notes.put(SAM, "newer");
+        node.clustersByHost.put("10.61.7.1", new ClusterIdentity("old", Instant.EPOCH, Duration.ZERO));
+        assertContains("still runs on xmpp1 (10.61.7.1:5290)", run(1, "backup restore night --force"));
+        assertEquals("newer", section.notes.get(SAM));
+
+        node.clustersByHost.put(
+                "10.61.7.1", new ClusterIdentity("new", Instant.parse("2026-11-22T00:00:00Z"), Duration.ZERO));
+        run(0, "backup restore night --force");
+        assertEquals(SAVED, section.notes);
     }
 
     @Test

@@ -49,6 +49,7 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
@@ -92,6 +93,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.operations.backup.BackupCapability;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.LiveOriginalGuard;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.bridges.CallBridgeCapability;
@@ -214,6 +216,9 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     /** The host name of this node; null if it has only an address. */
     @Nullable
     String host = "xmpp1.example.com";
+
+    /** The clusters of the nodes that answer a restore. */
+    final Map<String, ClusterIdentity> clustersByHost = new HashMap<>();
 
     /** Additional alarms of this node. */
     final List<Alarm> localAlarms = new ArrayList<>();
@@ -579,7 +584,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         turn,
                         changes,
                         accounts,
-                        new DeletedAccountTombstones(tables)));
+                        new DeletedAccountTombstones(tables),
+                        new LiveOriginalGuard(cluster, member -> clustersByHost.get(member.host()))));
         fakes.parts(BackupScheduleCapability.DECLARATION, FakeBackupSchedule.parts(cluster, snapshots, data));
         fakes.parts(StoreCapability.DECLARATION, new StoreCapability.Parts(store, new FakePostgresControl()));
         fakes.parts(FloatingAddressCapability.DECLARATION, floating.monitor);

@@ -206,7 +206,7 @@ final class RebootedSurvivorTest {
         assertBackupHoldsTheData();
         try (NodeUnderTest spare =
                 new NodeUnderTest(place, "spare", files).start().awaitServing()) {
-            spare.run("backup restore survivor.bak --as n1");
+            spare.run("backup restore survivor.bak --as n1 --trial");
             assertHasTheData(spare);
         }
     }

@@ -20,6 +20,10 @@ final class TestClusterStatuses {
     private TestClusterStatuses() {}
 
     static ClusterStatus alone() {
+        return alone(peer(FakeNode.SELF, 1, true, Duration.ZERO));
+    }
+
+    static ClusterStatus alone(ClusterStatus.Peer self) {
         return new ClusterStatus(
                 FakeNode.SELF,
                 false,
@@ -29,7 +33,7 @@ final class TestClusterStatuses {
                 Duration.ofSeconds(243),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 7,
-                List.of(peer(FakeNode.SELF, 1, true, Duration.ZERO)));
+                List.of(self));
     }
 
     /** Makes three nodes up and gives them these site labels. The second node leads. */

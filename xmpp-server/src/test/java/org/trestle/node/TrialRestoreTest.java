@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,19 +14,25 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.address.NodeAddress;
 import org.trestle.base.io.OutboundGate;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.edge.TestEdge;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.upload.InMemoryMembers;
 import org.trestle.operations.backup.TrialIsolation;
+import org.trestle.testing.RefusingPort;
 
 /** A real node restores a backup as a trial. One port stands for everything outside the cluster. */
 @Tag("slow")
@@ -53,6 +60,11 @@ final class TrialRestoreTest {
         new EdgeStore(original.tables)
                 .put(new EdgeRecord(
                         "dmz1", address, "00", TunnelIdentity.create("cluster", new SecureRandom()), false));
+        // A real restore asks the former member, whose address must therefore belong to this test.
+
+        NodeAddress member = new NodeAddress("127.0.0.1", RefusingPort.shared());
+        original.status = TestClusterStatuses.alone(
+                new ClusterStatus.Peer(FakeNode.SELF, "xmpp1", member, member, true, true, Duration.ZERO));
         terminal.run(original.commands(), 0, "backup snapshot night");
     }
 
@@ -140,6 +152,28 @@ final class TrialRestoreTest {
                     return tunnel != null;
                 }
             });
+        }
+    }
+
+    @Test
+    void aRealRestoreWaitsUntilTheOriginalHasStopped() throws Exception {
+        Map<String, byte[]> files = new HashMap<>();
+        try (NodeUnderTest spare =
+                new NodeUnderTest(place, "spare", files).start().awaitServing()) {
+            try (NodeUnderTest live =
+                    new NodeUnderTest(place, "live", files).start().awaitServing()) {
+                live.run("xmpp domain example.com");
+                live.run("xmpp user add ann");
+                live.run("backup snapshot live");
+
+                NodeUnderTest.Result refused = spare.attempt("backup restore live --force");
+                assertEquals(1, refused.exit());
+                assertContains("still runs on live (127.0.0.1:" + live.clusterPort + ")", refused.toString());
+                assertFalse(spare.run("xmpp user list").contains("ann@"));
+                live.run("backup restore live"); // A node does not stand in its own way.
+            }
+            spare.run("backup restore live");
+            assertContains("ann@example.com", spare.run("xmpp user list"));
         }
     }
 

@@ -244,7 +244,10 @@ public final class NodeIdentity implements TransportIdentity {
 
     /** Returns the identity of the cluster that has certified this node. */
     public ClusterIdentity cluster(Instant now) {
-        X509Certificate ca = authorities().get(0);
+        return clusterOf(authorities().get(0), now);
+    }
+
+    static ClusterIdentity clusterOf(X509Certificate ca, Instant now) {
         Instant created = ca.getNotBefore().toInstant().plus(CertificateProfile.CLOCK_SKEW);
         return new ClusterIdentity(
                 ClusterCaName.clusterId(ca.getSubjectX500Principal()),

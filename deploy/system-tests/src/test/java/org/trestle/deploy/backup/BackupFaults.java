@@ -139,7 +139,7 @@ public final class BackupFaults {
                 each.start();
             }
             restored.nodes().forEach(NodeProcess::awaitConsole);
-            List<String> joins = backup(restored.node(1), "restore", "night.bak")
+            List<String> joins = backup(restored.node(1), "restore", "night.bak", "--trial")
                     .lines()
                     .filter(line -> line.startsWith("trestle backup "))
                     .toList();

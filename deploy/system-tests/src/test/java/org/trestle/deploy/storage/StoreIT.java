@@ -88,6 +88,8 @@ public final class StoreIT {
                 third.tryCommand("xmpp", "cluster", "join", first.address() + ":" + first.clusterPort()));
         assertTrue(refusal.contains("that only this node has") && refusal.contains("--drop-data"), refusal);
 
+        first.kill();
+        second.kill();
         backup(third, "restore", file, "--drop-data");
         assertEquals(saved, content(third));
         chat(third, 1);

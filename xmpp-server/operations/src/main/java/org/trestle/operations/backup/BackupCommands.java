@@ -40,7 +40,8 @@ public final class BackupCommands {
             TurnAdminOperations turn,
             LocalNodeSettingsManager changes,
             Accounts accounts,
-            DeletedAccountTombstones deletedNames) {}
+            DeletedAccountTombstones deletedNames,
+            LiveOriginalGuard original) {}
 
     /** @param contacts describes what this node contacts outside its cluster */
     public BackupCommands(Dependencies dependencies, Supplier<List<String>> contacts) {
@@ -92,6 +93,7 @@ public final class BackupCommands {
                         dependencies.membership(),
                         dependencies.own(),
                         dependencies.snapshots(),
+                        dependencies.original(),
                         contacts)
                 .run(
                         request,

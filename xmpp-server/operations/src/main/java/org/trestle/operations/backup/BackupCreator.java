@@ -115,7 +115,7 @@ public final class BackupCreator {
 
     /** Returns whether a restore or a rollback is running or was interrupted. */
     public boolean isRestoring() {
-        return !new UnfinishedRestoreAlarms(cluster, clock).missingItems().isEmpty();
+        return !new UnfinishedRestoreAlarms(cluster).missingItems().isEmpty();
     }
 
     /** Returns the nodes that do not respond or that run a version without backup support. */
@@ -183,7 +183,7 @@ public final class BackupCreator {
         String caution = caution();
         StateOnDisk state = Await.done(cluster.stateOnDisk(), READ_TIMEOUT);
         TablesSnapshot tables = state.tables();
-        List<String> absent = new UnfinishedRestoreAlarms(cluster, clock).missingItems();
+        List<String> absent = new UnfinishedRestoreAlarms(cluster).missingItems();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
                 BackupVersionCheck.CURRENT,

@@ -50,6 +50,7 @@ final class RestoreProcedure {
     private final InstantSource clock;
     private final RestoreProgressStore progress;
     private final Supplier<List<String>> contacts;
+    private final LiveOriginalGuard original;
 
     /** @param contacts describes what this node contacts outside its cluster, according to the present tables */
     RestoreProcedure(
@@ -57,7 +58,9 @@ final class RestoreProcedure {
             Membership membership,
             NodeSettingsAndKeyFiles own,
             BackupCreator snapshots,
+            LiveOriginalGuard original,
             Supplier<List<String>> contacts) {
+        this.original = original;
         this.contacts = contacts;
         this.sections = snapshots.sections();
         this.clock = snapshots::now;
@@ -93,6 +96,9 @@ final class RestoreProcedure {
             }
             return restoreFurtherNode(request, file, restorer, former);
         }
+        if (reached == null) {
+            requireOriginalStopped(request, contents);
+        }
         // With --force, a node that has not formed its cluster yet discards its progress and starts again.
         return restoreFirstNode(request, file, isForced(request) && !clustered ? null : reached, restorer, former);
     }
@@ -104,15 +110,20 @@ final class RestoreProcedure {
         BackupManifest contents = file.summary().contents();
         BackupManifest.Member former = former(request, contents);
         sections.requireKnown(file);
-        if (cluster.status().awaitsCluster()) {
+        boolean formsCluster = cluster.status().awaitsCluster();
+        if (formsCluster) {
             requireUnused();
+            requireOriginalStopped(request, contents);
             Await.membership(membership.initialize(request::progress));
         }
         awaitServing();
         ReadBarrier.require(cluster);
         Progress begun = progress.restore();
-        if (begun == null || !begun.backup().equals(contents.id()) || !isRecent(begun)) {
+        if (begun == null || !begun.backup().equals(contents.id())) {
             requireUnused();
+            if (!formsCluster) {
+                requireOriginalStopped(request, contents);
+            }
             return restoreFirstNode(request, file, null, restorer, former);
         }
         if (begun.stage() != Stage.DONE) {
@@ -133,6 +144,13 @@ final class RestoreProcedure {
                     ErrorCategory.CONFLICT,
                     "this cluster has users or call bridges, and a backup can be restored only into a new one. Use \"backup rollback\", "
                             + "or stop all nodes and run \"trestle data set-aside\" on each. Nothing was changed");
+        }
+    }
+
+    /** A trial contacts nothing, and {@link #checkTrial} keeps its node from being restored for real. */
+    private void requireOriginalStopped(ConsoleRequest request, BackupManifest contents) throws ConsoleException {
+        if (!request.has(TRIAL) && !progress.isTrial()) {
+            original.check(request, contents);
         }
     }
 
@@ -160,8 +178,24 @@ final class RestoreProcedure {
             NodeFilesRestorer restorer,
             BackupManifest.Member former)
             throws ConsoleException, IOException {
-        BackupManifest contents = file.summary().contents();
         checkTrial(request, reached);
+        // The lock keeps the alarm for an unfinished restore off. A standalone node cannot hold it while it forms a
+        // cluster.
+        DestructiveOperationLock.Operation<RestoreResult> restore =
+                () -> loadAndFinish(request, file, reached, restorer, former);
+        return cluster.status().clustered()
+                ? DestructiveOperationLock.run(cluster, "backup restore", restore)
+                : restore.run();
+    }
+
+    private RestoreResult loadAndFinish(
+            ConsoleRequest request,
+            BackupFile file,
+            @Nullable Stage reached,
+            NodeFilesRestorer restorer,
+            BackupManifest.Member former)
+            throws ConsoleException, IOException {
+        BackupManifest contents = file.summary().contents();
         List<String> missing =
                 DestructiveOperationLock.run(cluster, "backup restore", () -> load(request, file, reached));
         List<String> lines = new ArrayList<>();
@@ -241,10 +275,6 @@ final class RestoreProcedure {
         return lines;
     }
 
-    private boolean isRecent(Progress restore) {
-        return restore.time().plus(TOKEN_LIFETIME).isAfter(clock.instant());
-    }
-
     /**
      * Returns the progress of a restore that this node has begun but not finished, or null. A node that joins has
      * finished once it has its local files.
@@ -254,11 +284,9 @@ final class RestoreProcedure {
         if (restore == null) {
             return null;
         }
-        boolean isRecent = isRecent(restore);
         boolean open = joins
-                ? restore.stage() == Stage.DONE && isRecent && !progress.hasLocalFiles(cluster.self())
-                : restore.stage() != Stage.DONE
-                        && (!cluster.status().clustered() || (isRecent && restore.stage() == Stage.STORED_DATA));
+                ? restore.stage() == Stage.DONE && !progress.hasLocalFiles(cluster.self())
+                : restore.stage() != Stage.DONE;
         return open ? restore : null;
     }
 

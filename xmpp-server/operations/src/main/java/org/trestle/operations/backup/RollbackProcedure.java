@@ -108,6 +108,13 @@ final class RollbackProcedure {
                     + " and --force to see the names. Nothing was changed");
         }
         if (writes.isEmpty() && unfinished == 0) {
+            UnfinishedRestoreAlarms restores = new UnfinishedRestoreAlarms(cluster);
+            List<String> lacking = restores.missingItems().stream()
+                    .filter(file.summary().missing()::contains)
+                    .toList();
+            if (!lacking.isEmpty()) {
+                return acceptLoss(request, restores, lacking);
+            }
             List<String> lines =
                     new ArrayList<>(List.of("the cluster already matches the backup; nothing was changed"));
             addAccess(lockouts, lines);
@@ -141,6 +148,20 @@ final class RollbackProcedure {
         List<String> missing = restoreStoredData(request, file);
         Await.appliedEverywhere(cluster);
         return new BackupCommandResult(lines, kept, missing);
+    }
+
+    /** An operator who has lost the backup of an unfinished restore ends it with a rollback to a later, incomplete backup. */
+    private BackupCommandResult acceptLoss(
+            ConsoleRequest request, UnfinishedRestoreAlarms restores, List<String> lacking) throws ConsoleException {
+        String loss = new DataLoss(lacking).describe();
+        if (!request.has(DataLossGuard.FORCE)) {
+            throw ConsoleException.preview(
+                    "nothing was changed yet. The cluster matches this backup, so a rollback would only give up " + loss
+                            + ". Repeat the command with --force to accept that loss");
+        }
+        restores.abandon(lacking);
+        Await.appliedEverywhere(cluster);
+        return new BackupCommandResult(List.of("the cluster has given up " + loss), null, List.of());
     }
 
     private static String accessPreview(LockoutFilter lockouts) {
