@@ -80,6 +80,9 @@ public interface Cluster {
     /** Every member's relay knows the quotas of the credentials that a call bridge has requested. */
     int LEVEL_BRIDGE_RELAY_SHARES = LEVEL_DIRECT_BRIDGES;
 
+    /** Every member delivers the offline messages that wait on disk. */
+    int LEVEL_OFFLINE_OVERFLOW = LEVEL_DIRECT_BRIDGES;
+
     /** The feature level that this release supports. */
     int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
 

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature;
 
+import org.trestle.store.ArchiveRecord;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -11,7 +12,7 @@ import org.trestle.protocol.stanza.Message;
 
 /**
  * Keeps offline copies of archived messages, for clients that do not read the archive. A copy for which there is no
- * room is omitted without an error, because the archive has the message. Each message carries its archive ID as a
+ * room in the replicated state overflows to the disk. Each message carries its archive ID as a
  * stanza ID. Thread-safe.
  */
 public interface ArchivedOfflineMessageSink {
@@ -22,6 +23,24 @@ public interface ArchivedOfflineMessageSink {
      */
     @Nullable
     Runnable addTo(Change.Builder change, BareJid account, Message message);
+
+    /** Returns whether {@link #addOverflow} accepts a message for which {@link #addTo} has added no copy. */
+    boolean canOverflow(Message message);
+
+    /**
+     * Adds a copy on disk to a change, after the write that archives the message.
+     *
+     * @throws StoreException if the store is full
+     */
+    void addOverflow(Change.Builder change, BareJid account, Message message);
+
+    boolean hasOverflow(BareJid account);
+
+    /** Deletes the copies on disk of these archived messages. The stage does not fail, because a copy may stay. */
+    CompletionStage<Void> discardOverflow(BareJid account, List<ArchiveRecord> read);
+
+    /** Deletes the copies on disk if the archive has them all, and none is older than {@code since}. The stage does not fail. */
+    CompletionStage<Void> discardOverflow(BareJid account, Instant since);
 
     /** Commits a copy of a message that is already in the archive. */
     CompletionStage<?> add(BareJid account, Message message);

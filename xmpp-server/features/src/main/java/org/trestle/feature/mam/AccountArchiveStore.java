@@ -97,13 +97,16 @@ final class AccountArchiveStore implements AutoCloseable {
         boolean fromClient = sender instanceof UserSession && forwarded == null;
         String recipientId = recipient == null || fromClient ? null : idOfCopy(message);
         Runnable release = null;
+ Message overflowing = null;
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
             String id = recipientId != null
                     ? recipientId
                     : ArchiveIds.generate(services.timers().now().toEpochMilli());
-            release = copies.addTo(change, recipient, ArchiveIds.stamped(message, recipient, id));
-            recipientId = release == null ? recipientId : id;
+            Message copy = ArchiveIds.stamped(message, recipient, id);
+            release = copies.addTo(change, recipient, copy);
+            overflowing = release == null && copies.canOverflow(copy) ? copy : null;
+            recipientId = release == null && overflowing == null ? recipientId : id;
         }
         ArchivedMessageRoutingInfo notice = new ArchivedMessageRoutingInfo(
                 submitter,
@@ -111,12 +114,14 @@ final class AccountArchiveStore implements AutoCloseable {
                 sender.priority(),
                 recipient != null,
                 author != null,
-                fromClient || author != null,
-                release != null);
+                fromClient || author != null, release != null || overflowing != null);
         try {
             write(message, notice, author, recipient, recipientId)
                     .sentBy(sender.principal())
                     .addTo(change);
+            if (overflowing != null && recipient != null && copies != null) {
+                copies.addOverflow(change, recipient, overflowing);
+            }
         } catch (StoreException refused) {
             if (release != null) {
                 release.run();

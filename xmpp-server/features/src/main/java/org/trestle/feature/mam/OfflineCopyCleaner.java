@@ -36,14 +36,16 @@ final class OfflineCopyCleaner {
     /** Pauses the account's offline delivery if it has offline copies. Returns the task that ends the pause. */
     Runnable pauseDelivery(BareJid account) {
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
-        return copies == null || copies.ids(account, Instant.EPOCH).isEmpty()
+        return copies == null || (copies.ids(account, Instant.EPOCH).isEmpty() && !copies.hasOverflow(account))
                 ? () -> {}
                 : copies.pauseDelivery(account);
     }
 
-    /** Deletes the copies of the messages in a page of results. */
-    void discardPage(BareJid account, ArchivePage page) {
+    /** Deletes the copies of the messages in a page of results. The stage does not fail. */
+ CompletionStage<Void> discardPage(BareJid account, ArchivePage page) {
         discard(account, page.records().stream().map(ArchiveRecord::id).collect(Collectors.toSet()));
+        ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
+        return copies == null ? CompletableFuture.completedFuture(null) : copies.discardOverflow(account, page.records());
     }
 
     /**
@@ -59,7 +61,8 @@ final class OfflineCopyCleaner {
                         .toList();
         return archived(ArchiveIdentifier.messagesOf(account.toString()), ids)
                 .exceptionally(unreadable -> List.of())
-                .thenAccept(found -> discard(account, Set.copyOf(found)));
+                .thenAccept(found -> discard(account, Set.copyOf(found)))
+                .thenCompose(done -> copies == null ? CompletableFuture.completedFuture(null) : copies.discardOverflow(account, since));
     }
 
     /**

@@ -1,5 +1,7 @@
 package org.trestle.feature.offline;
 
+import java.util.Objects;
+import org.trestle.store.ArchiveRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +20,7 @@ import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
 
 /**
  * Stores the offline copies of archived messages in the {@link OfflineStore}, under the same limits as other offline
- * messages.
+ * messages, and beyond those limits in the {@link OfflineOverflowStore}.
  */
 final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     /**
@@ -31,9 +33,11 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     private final FeatureContext context;
     private final OfflineStore store;
-    private final OfflineDelivery delivery;
+    private final OfflineOverflowStore overflow;
+ private final OfflineDelivery delivery;
 
-    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store, OfflineDelivery delivery) {
+    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store, OfflineOverflowStore overflow, OfflineDelivery delivery) {
+ this.overflow = overflow;
         this.context = context;
         this.store = store;
         this.delivery = delivery;
@@ -42,30 +46,75 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     @Override
     public @Nullable Runnable addTo(Change.Builder change, BareJid account, Message message) {
         String id = OfflineFeature.stanzaId(message, account);
-        return id == null || message.payload().length > MAX_ATOMIC_PAYLOAD_BYTES
+        // Once a copy has overflowed, the later ones follow it, so that they stay in order.
+        return id == null || message.payload().length > MAX_ATOMIC_PAYLOAD_BYTES || hasOverflow(account)
                 ? null
                 : store.addTo(change, account, id, copyOf(message));
     }
 
     @Override
+    public boolean canOverflow(Message message) {
+        return overflow.isEnabled() && message.payload().length <= MAX_ATOMIC_PAYLOAD_BYTES;
+    }
+
+    @Override
+    public void addOverflow(Change.Builder change, BareJid account, Message message) {
+        String id = Objects.requireNonNull(OfflineFeature.stanzaId(message, account));
+        overflow.addTo(change, account.toString(), id, copyOf(message));
+    }
+
+    @Override
+    public boolean hasOverflow(BareJid account) {
+        return !overflow.isEmpty(account.toString());
+    }
+
+    @Override
+    public CompletionStage<Void> discardOverflow(BareJid account, List<ArchiveRecord> read) {
+        return overflow.discard(account.toString(), read).handle((done, kept) -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> discardOverflow(BareJid account, Instant since) {
+        return overflow.discardAll(account.toString(), since).handle((done, kept) -> null);
+    }
+
+    @Override
     public CompletionStage<?> add(BareJid account, Message message) {
         String id = OfflineFeature.stanzaId(message, account);
-        return id == null || message.payload().length > OfflineLimits.MAX_PAYLOAD_BYTES
+        return id == null
                 ? CompletableFuture.completedFuture(null)
                 : add(account, id, copyOf(message), MAX_ATTEMPTS);
     }
 
     /** Retries a commit that has had no effect. No error reaches the sender, because the message is in the archive. */
     private CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage copy, int attempts) {
-        CompletionStage<Tables.Outcome> added = store.add(account, id, copy, null);
-        if (added == null) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return added.exceptionallyCompose(failed -> attempts == 1
+        return commit(account, id, copy).exceptionallyCompose(failed -> attempts == 1
                         || CommitFailureStanzaErrors.isStateFull(failed)
                         || !context.services().accounts().exists(account.toString())
                 ? CompletableFuture.failedFuture(failed)
                 : add(account, id, copy, attempts - 1));
+    }
+
+    private CompletionStage<Tables.Outcome> commit(BareJid account, String id, OfflineMessage copy) {
+        CompletionStage<Tables.Outcome> added =
+                hasOverflow(account) || copy.message().payload().length > OfflineLimits.MAX_PAYLOAD_BYTES
+                        ? null
+                        : store.add(account, id, copy, null);
+        return added == null
+                ? commitOverflow(account.toString(), id, copy)
+                : added.exceptionallyCompose(failed -> overflow.isEnabled() && CommitFailureStanzaErrors.isStateFull(failed)
+                        ? commitOverflow(account.toString(), id, copy)
+                        : CompletableFuture.failedFuture(failed));
+    }
+
+    private CompletionStage<Tables.Outcome> commitOverflow(String account, String id, OfflineMessage copy) {
+        if (!overflow.isEnabled()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return overflow.add(account, id, copy)
+                .thenCompose(outcome -> context.services().accounts().exists(account)
+                        ? CompletableFuture.completedFuture(outcome)
+                        : overflow.clear(account));
     }
 
     private OfflineMessage copyOf(Message message) {

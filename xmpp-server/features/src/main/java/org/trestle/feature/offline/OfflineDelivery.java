@@ -1,5 +1,9 @@
 package org.trestle.feature.offline;
 
+import org.trestle.feature.muc.maintenance.OperatorRoomAdministration.Page;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
+import org.trestle.store.ArchiveRecord;
 import io.micrometer.core.instrument.Counter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -45,6 +49,8 @@ import org.trestle.xmpp.session.SessionReplication;
  * evidence that the client has received them: it acknowledges them (XEP-0198), sends any data a few seconds later, or
  * closes its stream gracefully. A client that stays silent is pinged (XEP-0199). If the session ends without such
  * evidence, the account's next session receives the messages.
+ *
+ * <p>The messages of the {@link OfflineOverflowStore} follow the others, one page for each confirmation.
  */
 final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     /** The ID prefix of the pings that check whether a client has received its offline messages. */
@@ -61,6 +67,10 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      */
     private static final SessionAttribute<Long> SENT_VERSION =
             SessionAttribute.of("offline-sent", 0L, Long::valueOf, String::valueOf);
+
+    /** The ID of the last message from the disk that the session has been sent, for the same purpose. */
+    private static final SessionAttribute<String> SENT_OVERFLOW_ID =
+            SessionAttribute.of("offline-overflow-sent", "", id -> id, id -> id);
 
     private static final long ALL_VERSIONS = Long.MAX_VALUE;
 
@@ -108,6 +118,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
          */
         volatile Set<String> sent = Set.of();
 
+        /** The messages from the disk that were sent but are not yet confirmed. Any thread may read this field. */
+        volatile OfflineOverflowStore.@Nullable Page page;
+
         /**
          * The monotonic time at which the last offline message was sent. The field {@code count} holds the total number
          * of stanzas that the session had been sent at that time.
@@ -134,6 +147,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final RouteHooks route;
     private final MessageStorageHooks storedMessages;
     private final OfflineStore store;
+ private final OfflineOverflowStore overflow;
     private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
 
     /** The number of pauses in effect for each account; see {@link #pauseAccount}. */
@@ -151,7 +165,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final AtomicLong pings = new AtomicLong();
     private final Counter delivered;
 
-    OfflineDelivery(FeatureContext context, OfflineStore store) {
+    OfflineDelivery(FeatureContext context, OfflineStore store, OfflineOverflowStore overflow) {
+ this.overflow = overflow;
         this.tables = context.services().cluster().tables();
         this.directory = context.services().cluster().directory();
         this.endpoints = context.services().endpoints();
@@ -164,7 +179,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /** Starts a delivery if one of this node's sessions can receive the account's messages. Thread-safe. */
     void check(String account) {
-        if (store.isEmpty(account)) {
+        if (isEmpty(account)) {
             lastAlone.remove(account);
             return;
         }
@@ -174,6 +189,10 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                 session.onLoop(() -> available(session));
             }
         }
+    }
+
+    private boolean isEmpty(String account) {
+        return store.isEmpty(account) && overflow.isEmpty(account);
     }
 
     /** Starts no delivery for the account until the returned task has run. Pauses may overlap. Thread-safe. */
@@ -199,8 +218,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         recordIfAlone(binding.account());
         behindLog.remove(binding.session());
         SessionDelivery last = deliveries.remove(binding.session());
-        if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
-            store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));
+        if (last != null && (!last.sent.isEmpty() || last.page != null) && last.session.stream().endedByPeer()) {
+            deleteSent(binding.account(), last).whenComplete((outcome, failed) -> check(binding.account()));
         } else {
             check(binding.account());
         }
@@ -208,7 +227,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /** Runs on the thread that applies the log, so that all nodes record the same session. */
     private void recordIfAlone(String account) {
-        List<Binding> receivers = store.isEmpty(account) ? List.of() : receivers(account);
+        List<Binding> receivers = isEmpty(account) ? List.of() : receivers(account);
         if (receivers.isEmpty()) {
             lastAlone.remove(account);
         } else if (receivers.size() == 1) {
@@ -227,7 +246,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             return;
         }
         // An archived message that is queued for the session may be older than some of the offline messages.
-        if (!store.isEmpty(session.address().bareJid().toString()) && behindLog.add(session.id())) {
+        if (!isEmpty(session.address().bareJid().toString()) && behindLog.add(session.id())) {
             order.deliver(order.position(), () -> {
                 behindLog.remove(session.id());
                 start(session, ALL_VERSIONS);
@@ -255,7 +274,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         if (session.isClosed()
                 || !canReceive(account, session.id())
                 || pauses.containsKey(account)
-                || store.isEmpty(account)) {
+                || isEmpty(account)) {
             return;
         }
         // A session that has moved away and back is a new object, and the checks of the previous one have stopped.
@@ -354,14 +373,74 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             }
         }
         session.set(SENT_VERSION, sentVersion);
-        if (sent.isEmpty() && rows.isEmpty()) {
-            finish(session, account);
-        } else if (sent.size() > before) {
+        if (sent.size() > before) {
             now.sent = Collections.unmodifiableSet(sent);
+            now.pingId = ""; // The answer to an earlier ping does not confirm these messages.
             now.since = timers.nanos();
             now.count = session.management().sent();
             later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session, now));
         }
+        if (awaitsPage(account, now)) {
+            if (!now.busy && isClaimedBy(account, session) && rows.stream().allMatch(row -> sent.contains(row.key()))) {
+                readPage(session, account, now);
+            }
+        } else if (sent.isEmpty() && rows.isEmpty() && now.page == null) {
+            finish(session, account);
+        }
+    }
+
+    private boolean awaitsPage(String account, SessionDelivery now) {
+        return now.page == null && !overflow.isEmpty(account);
+    }
+
+    private boolean isClaimedBy(String account, ClientSession session) {
+        Row row = tables.get(CLAIMS, account);
+        return row != null && session.id().equals(new String(row.value(), StandardCharsets.UTF_8));
+    }
+
+    private void readPage(ClientSession session, String account, SessionDelivery now) {
+        now.busy = true;
+        now.pingId = "";
+        overflow.oldest(account)
+                .whenComplete((page, failed) -> session.onLoop(() -> {
+                    now.busy = false;
+                    if (session.isClosed() || !canReceive(account, session.id())) {
+                        deliveries.remove(session.id(), now);
+                    } else if (failed != null || pauses.containsKey(account)) {
+                        later(session, account, now, CHECK_INTERVAL);
+                    } else {
+                        sendPage(session, account, now, page);
+                    }
+                }));
+    }
+
+    private void sendPage(ClientSession session, String account, SessionDelivery now, OfflineOverflowStore.Page page) {
+        List<ArchiveRecord> records = page.records();
+        int first = records.stream().map(ArchiveRecord::id).toList().indexOf(session.get(SENT_OVERFLOW_ID)) + 1;
+        for (ArchiveRecord record : records.subList(first, records.size())) {
+            if (!deliver(session, OfflineMessage.decode(record.payload()))) {
+                later(session, account, now, CHECK_INTERVAL);
+                return;
+            }
+            session.set(SENT_OVERFLOW_ID, record.id());
+        }
+        now.page = page;
+        if (records.isEmpty() && now.sent.isEmpty()) {
+            remove(session, account, now);
+            return;
+        }
+        now.since = timers.nanos();
+        now.count = session.management().sent();
+        if (!page.isLast()) {
+            ping(session, now);
+        }
+        later(session, account, now, pause(session, now));
+    }
+
+    private void ping(ClientSession session, SessionDelivery now) {
+        now.pingId = PING_ID_PREFIX + "-" + pings.incrementAndGet();
+        FullJid jid = session.address();
+        session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.pingId, PING), null);
     }
 
     private Duration pause(ClientSession session, SessionDelivery now) {
@@ -392,8 +471,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      * the client has confirmed them.
      */
     private void proceed(ClientSession session, String account, SessionDelivery now) {
-        boolean all =
-                now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
+        boolean all = !awaitsPage(account, now) && now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
         if (!all && session.stream().writable()) {
             send(session, account, now, ALL_VERSIONS);
             return;
@@ -403,11 +481,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
             return;
         }
         if (all && now.pingId.isEmpty() && timers.nanos() - now.since >= PING_AFTER.toNanos()) {
-            now.pingId = PING_ID_PREFIX + "-" + pings.incrementAndGet();
-            FullJid jid = session.address();
-            session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.pingId, PING), null);
-        }
-        later(session, account, now, all ? pause(session, now) : BACKPRESSURE_DELAY);
+            ping(session, now);
+ }
+ later(session, account, now, all ? pause(session, now) : BACKPRESSURE_DELAY);
     }
 
     /**
@@ -467,19 +543,26 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /** Deletes the offline messages whose receipt the client has confirmed. */
     private void remove(ClientSession session, String account, SessionDelivery now) {
-        Set<String> read = now.sent;
+        
         now.pingId = "";
         now.busy = true;
-        store.remove(read)
+        deleteSent(account, now)
                 .whenComplete((outcome, failed) -> session.onLoop(() -> {
                     now.busy = false;
                     if (failed == null && !session.isClosed() && canReceive(account, session.id())) {
                         now.sent = Set.of();
-                        send(session, account, now, ALL_VERSIONS);
+ now.page = null;
+ send(session, account, now, ALL_VERSIONS);
                     } else {
                         deliveries.remove(session.id());
                     }
                 }));
+    }
+
+    private CompletionStage<?> deleteSent(String account, SessionDelivery now) {
+        OfflineOverflowStore.Page page = now.page;
+        CompletionStage<?> rows = now.sent.isEmpty() ? CompletableFuture.completedFuture(null) : store.remove(now.sent);
+        return page == null ? rows : rows.thenCompose(done -> overflow.remove(account, page));
     }
 
     /**

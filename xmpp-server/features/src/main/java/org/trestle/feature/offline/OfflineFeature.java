@@ -35,7 +35,7 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Implements XEP-0160. Messages for an account without an available resource are stored in the replicated state, within
- * limits.
+ * limits, beyond which archived messages wait on disk and others are refused.
  */
 public final class OfflineFeature implements Feature {
     private static final StanzaError NOT_STORED = StanzaError.of(
@@ -85,7 +85,8 @@ public final class OfflineFeature implements Feature {
                 services.accounts()::isTemporary,
                 account -> isLoggingIn(services, account),
                 registry);
-        OfflineDelivery delivery = new OfflineDelivery(context, store);
+        OfflineOverflowStore overflow = new OfflineOverflowStore(services.cluster(), services.store());
+ OfflineDelivery delivery = new OfflineDelivery(context, store, overflow);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable(
                 (message, account, sender, origin) -> storeMessage(context, store, message, account, sender, origin));
@@ -95,12 +96,13 @@ public final class OfflineFeature implements Feature {
                 session -> delivery.available((ClientSession) session));
         context.route()
                 .beforeLogDelivery((session, index) -> delivery.beforeLogDelivery((ClientSession) session, index));
-        context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, delivery));
+        context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store, overflow, delivery));
         context.iqResponses(
                 OfflineDelivery.PING_ID_PREFIX,
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 delivery::answered);
         context.untilClosed(store.watch(delivery::check));
+ context.untilClosed(overflow.watch(delivery::check));
         context.untilClosed(services.cluster().directory().listen(delivery));
         gauge(context, Gauge.builder("xmpp.offline.bytes", store, OfflineStore::total));
         gauge(context, Gauge.builder("xmpp.offline.messages", store, OfflineStore::messages));
@@ -149,7 +151,11 @@ public final class OfflineFeature implements Feature {
                         archived,
                         OfflineMessage.SenderSequence.of(origin)),
                 sender);
+        ArchivedOfflineMessageSink copies = context.storedMessages().offlineCopies();
         if (kept == null) {
+            if (archived && copies != null) {
+                copies.add(account, message);
+            }
             return archived;
         }
         if (sender instanceof ConnectedPeer endpoint) {
@@ -162,13 +168,10 @@ public final class OfflineFeature implements Feature {
             }
             if (failed == null && outcome.applied() && !archived) {
                 context.storedMessages().stored(account, message, true);
-            } else if (archived && CommitFailureStanzaErrors.isStateFull(failed)) {
-                return;
             }
             if (failed != null && needsRetry(sender, failed) && context.router().routeWhenServing(message, origin)) {
                 return;
             }
-            ArchivedOfflineMessageSink copies = context.storedMessages().offlineCopies();
             if (failed != null && archived && copies != null) {
                 copies.add(account, message); // The archive has the message, so it can no longer be refused.
             } else if (failed != null) {
