@@ -170,7 +170,7 @@ public final class UploadBackup implements BackupSection {
 
     @Override
     public DataLoss lossFromSetting(Change.Op write) {
-        UploadPolicy saved = UploadSettingsStore.policyAfter(write);
+        UploadPolicy saved = uploads.settings.policyAfter(write);
         if (saved == null) {
             return DataLoss.NONE;
         }

@@ -41,7 +41,7 @@ public final class UploadCapability {
                     .inRows(row -> row.key().equals("settings")))
             .secret(StoredSecret.of(
                     "upload-links",
-                    "they work until their files expire; \"xmpp upload del\" deletes a file",
+                    "they work as long as their files exist; \"xmpp upload del\" deletes a file",
                     "of-account.uploads"))
             .metric("upload.failures", "Uploads and downloads that failed because of the server or its storage.")
             .metric("upload.files", "Uploaded files and open slots in the cluster.")

@@ -1,5 +1,6 @@
 package org.trestle.feature.upload;
 
+import org.trestle.store.replica.StoreLimits;
 import java.net.URL;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,7 +52,10 @@ public final class UploadCommands implements Subsystem {
     static final long MAX_FILE_BYTES = 4L << 30;
 
     static final long MAX_QUOTA_BYTES = 1L << 50;
-    static final int MAX_RETENTION_DAYS = 36_500;
+    static final int MAX_RETENTION_DAYS = (int) UploadPolicy.UNLIMITED.toDays();
+
+    /** The value of {@code --days} with which files follow the retention of messages. */
+    static final String DEFAULT_DAYS = "default";
     private static final Pattern URL = Pattern.compile(
             "https://([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\\[[0-9a-f:.]{2,45}])(:(?<port>[1-9]\\d{0,4}))?");
 
@@ -91,7 +95,8 @@ public final class UploadCommands implements Subsystem {
                     "retentionDays",
                     OutputSchema.NUMBER,
                     status -> status.policy().retention().toDays())
-            .with("usedBytes", OutputSchema.NUMBER, status -> status.used().bytes())
+            .with("followsMessages", OutputSchema.FLAG, status -> status.policy().followsMessages())
+ .with("usedBytes", OutputSchema.NUMBER, status -> status.used().bytes())
             .with("filesOnDisks", OutputSchema.NUMBER, Status::onDisks)
             .with("filesInS3", OutputSchema.NUMBER, Status::inS3)
             .with("underReplicatedFiles", OutputSchema.NUMBER, Status::underReplicated)
@@ -115,7 +120,7 @@ public final class UploadCommands implements Subsystem {
                     + "\n"
                     + "S3      : " + status.describeBucket() + "\n");
 
-    private record Listed(UploadRecord upload, String url, Instant expires) {}
+    private record Listed(UploadRecord upload, String url, Instant expires, boolean isKept) {}
 
     private static final OutputFields<List<Listed>> FILES = OutputFields.lines(
             "files",
@@ -127,7 +132,7 @@ public final class UploadCommands implements Subsystem {
                     .with("expires", OutputSchema.TEXT, Listed::expires)
                     .with("url", OutputSchema.TEXT, Listed::url),
             file -> file.upload().account() + "  "
-                    + ByteSizeFormat.format(file.upload().size()) + "  until " + file.expires() + "  " + file.url(),
+                    + ByteSizeFormat.format(file.upload().size()) + (file.isKept() ? "" : "  until " + file.expires()) + "  " + file.url(),
             "no uploaded files");
 
     private final UploadService uploads;
@@ -168,7 +173,7 @@ public final class UploadCommands implements Subsystem {
                 CommandDefinition.transaction(
                         "xmpp upload disable",
                         "",
-                        "refuses new uploads; stored files stay available until they expire",
+                        "refuses new uploads; stored files stay available",
                         (commands, request) -> commands.enable(false)),
                 CommandDefinition.transaction(
                         "xmpp upload url",
@@ -178,7 +183,7 @@ public final class UploadCommands implements Subsystem {
                 CommandDefinition.transaction(
                         "xmpp upload limits",
                         "[--file SIZE] [--account SIZE] [--total SIZE] [--days DAYS] [--force]",
-                        "sets the largest file, the quotas of one account and of all, and how long files are kept",
+                        "sets the largest file, the quotas of one account and of all, and how long files are kept; --days default: as long as messages",
                         UploadCommands::limits),
                 CommandDefinition.changing(
                         ChangeScope.Fixed.NOTHING,
@@ -197,8 +202,13 @@ public final class UploadCommands implements Subsystem {
 
     private static String describe(UploadPolicy policy) {
         return ByteSizeFormat.format(policy.fileBytes()) + " per file, " + ByteSizeFormat.format(policy.accountBytes())
-                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept for "
-                + policy.retention().toDays() + (policy.retention().toDays() == 1 ? " day" : " days");
+                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept " + describeRetention(policy);
+    }
+
+    private static String describeRetention(UploadPolicy policy) {
+        long days = policy.retention().toDays();
+        String time = policy.expires() ? "for " + days + (days == 1 ? " day" : " days") : "without a time limit";
+        return policy.followsMessages() ? time + " (set by \"xmpp store limits\")" : time;
     }
 
     private Status status() {
@@ -249,36 +259,24 @@ public final class UploadCommands implements Subsystem {
     Confirmation limits(ConsoleRequest request) throws ConsoleException {
         UploadPolicy old = uploads.settings.policy();
         String days = request.option("--days");
+ boolean follows = days == null ? old.followsMessages() : days.equals(DEFAULT_DAYS);
         UploadPolicy policy = new UploadPolicy(
                 old.enabled(),
                 old.url(),
                 size(request, "--file", old.fileBytes(), MAX_FILE_BYTES),
                 size(request, "--account", old.accountBytes(), MAX_QUOTA_BYTES),
                 size(request, "--total", old.totalBytes(), MAX_QUOTA_BYTES),
-                days == null
+                days == null || follows
                         ? old.retention()
-                        : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)));
+                        : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)), follows)
+                .under(StoreLimits.of(uploads.cluster.tables()));
         if (policy.retention().compareTo(old.retention()) < 0) {
-            Instant now = uploads.clock.get();
-            DataLossGuard.check(
-                    uploads.cluster,
-                    request,
-                    () -> lossOf(uploads.store
-                            .all()
-                            .filter(upload -> upload.expiry(policy).isBefore(now))));
+            DataLossGuard.check(uploads.cluster, request, () -> uploads.settings.lossUnder(policy, uploads.clock.get()));
         }
         if (!policy.equals(old)) {
             save(policy);
         }
         return Confirmation.of("uploads are limited to " + describe(policy));
-    }
-
-    private static DataLoss lossOf(Stream<UploadRecord> deleted) {
-        LongSummaryStatistics sizes = deleted.filter(upload -> upload.stored() != null)
-                .mapToLong(UploadRecord::size)
-                .summaryStatistics();
-        String total = " (" + ByteSizeFormat.format(sizes.getSum()) + ")";
-        return DataLoss.of(sizes.getCount(), "uploaded file" + total, "uploaded files" + total);
     }
 
     private static long size(ConsoleRequest request, String option, long fallback, long max) throws ConsoleException {
@@ -316,7 +314,7 @@ public final class UploadCommands implements Subsystem {
                 .skip(PageOptions.offset(request))
                 .limit(PageOptions.limit(request, 100, 10_000))
                 .map(upload -> new Listed(
-                        upload, origin + upload.path(), upload.expiry(policy).truncatedTo(ChronoUnit.SECONDS)))
+                        upload, origin + upload.path(), upload.expiry(policy).truncatedTo(ChronoUnit.SECONDS), !policy.expires()))
                 .toList();
     }
 
@@ -334,7 +332,7 @@ public final class UploadCommands implements Subsystem {
                     ErrorCategory.MISSING, "there is no such file; \"xmpp upload list\" shows the uploaded files");
         }
         if (!link.matches()) {
-            DataLossGuard.confirm(request, lossOf(found.stream()));
+            DataLossGuard.confirm(request, UploadStore.lossOf(found.stream()));
         }
         Await.appliedEverywhere(uploads.cluster, uploads.store.delete(found));
         return Confirmation.of("deleted " + found.size() + (found.size() == 1 ? " file" : " files") + " of "

@@ -43,8 +43,8 @@ final class UploadSections {
                         policy -> ByteSizeFormat.formatExactly(policy.totalBytes()))
                 .field(
                         "days",
-                        number(1, UploadCommands.MAX_RETENTION_DAYS),
-                        policy -> policy.retention().toDays())
+                        number(1, UploadCommands.MAX_RETENTION_DAYS).unsetBy(UploadCommands.DEFAULT_DAYS),
+ policy -> policy.followsMessages() ? null : policy.retention().toDays())
                 .change("xmpp upload limits")
                 .change("xmpp upload url <url>")
                 .toggle("enabled", "xmpp upload enable", "xmpp upload disable");

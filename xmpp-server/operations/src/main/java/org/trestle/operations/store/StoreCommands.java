@@ -1,5 +1,7 @@
 package org.trestle.operations.store;
 
+import java.time.Instant;
+import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,19 +147,23 @@ public final class StoreCommands implements Subsystem {
     StoreLimits limits(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         StoreLimits old = StoreLimits.of(cluster.tables());
-        StoreLimits limits = new StoreLimits(
-                retention(request, old.retentionDays()),
+        int retentionDays = retention(request, old.retentionDays());
+ StoreLimits limits = new StoreLimits(retentionDays,
                 size(request, "--archive", old.archiveBytes()),
                 size(request, "--profile", old.keyedBytes()),
                 OFF.equals(request.option("--total")) ? 0 : size(request, "--total", old.totalBytes()),
-                size(request, "--reserve", old.reserveBytes()));
+                size(request, "--reserve", old.reserveBytes()),
+ request.option("--retention") == null ? old.fileRetentionDays() : retentionDays);
         if (limits.equals(old)) {
             return limits;
         }
         boolean shorter = limits.retentionDays() > 0
                 && (old.retentionDays() == 0 || limits.retentionDays() < old.retentionDays());
-        if (shorter || limits.archiveBytes() < old.archiveBytes()) {
-            DataLossGuard.check(cluster, request, () -> lossUnder(store, limits));
+        boolean losesMessages = shorter || limits.archiveBytes() < old.archiveBytes();
+        if (losesMessages || limits.fileRetentionDays() != old.fileRetentionDays()) {
+            UploadSettingsStore files = new UploadSettingsStore(cluster.tables());
+            DataLossGuard.check(cluster, request, () -> (losesMessages ? lossUnder(store, limits) : DataLoss.NONE)
+                    .and(files.lossUnder(files.policy().under(limits), Instant.ofEpochMilli(store.now()))));
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;

@@ -1,5 +1,8 @@
 package org.trestle.feature.upload;
 
+import org.trestle.feature.upload.UploadService;
+import org.trestle.feature.upload.UploadDiagnostics;
+import org.trestle.store.replica.StoreLimits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -374,6 +377,27 @@ final class UploadReplicationTest {
         useBucket(true);
         cluster.members.await("the orphan is deleted", Duration.ofHours(6), () -> cluster.bucket.size(own) < 0);
         assertEquals(1, cluster.bucket.size(foreign));
+    }
+
+    @Test
+    void filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn() throws Exception {
+        UploadService service = cluster.node(0).service;
+        UploadCommands commands = new UploadCommands(service, new UploadDiagnostics("node", service));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--file", "1MiB"), null));
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        cluster.members.advance(Duration.ofDays(400));
+        assertEquals(200, cluster.node(0).get(path).statusCode());
+
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "500"), null));
+        new StoreLimits(7, 1, 1, 0, 0).save(service.cluster.tables()).toCompletableFuture().join();
+        assertEquals(200, cluster.node(0).get(path).statusCode());
+        assertRefused(
+                "delete 1 uploaded file (",
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default"), null)));
+
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default", "--force", ""), null));
+        assertEquals(Duration.ofDays(7), service.settings.policy().retention());
+        cluster.await("the file is deleted", () -> service.store.all().findAny().isEmpty());
     }
 
     @Test

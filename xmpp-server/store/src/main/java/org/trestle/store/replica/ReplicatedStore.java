@@ -336,7 +336,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return quotas;
     }
 
-    long now() {
+    public long now() {
         return Math.max(0, timers.recordTime().toEpochMilli());
     }
 

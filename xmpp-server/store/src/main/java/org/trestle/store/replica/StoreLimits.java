@@ -17,8 +17,10 @@ import org.trestle.cluster.api.Tables;
  * @param keyedBytes writes that would take the keyed records of one owner above this size are refused
  * @param totalBytes additions are refused while the store is above this size; 0 for no limit other than the disk
  * @param reserveBytes additions are refused while less than this is free on the disk
+ * @param fileRetentionDays the retention of uploaded files that have none of their own. It is {@code retentionDays}, unless
+ *     an earlier release has stored a retention below the 30 days for which it kept files
  */
-public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes) {
+public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes, int fileRetentionDays) {
     public static final StoreLimits DEFAULT = new StoreLimits(0, 1L << 30, 16L << 20, 0, 256L << 20);
 
     static final String TABLE = "store-limits";
@@ -26,13 +28,23 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
     /** The lowest daily limit of a sender, so that a small archive quota does not stop ordinary conversations. */
     private static final long MIN_DAILY_SENDER_BYTES = 16L << 20;
 
-    private static final String KEY = "limits";
+    private static final int FORMER_FILE_RETENTION_DAYS = 30;
+ private static final String KEY = "limits";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     public StoreLimits {
         if (retentionDays < 0 || archiveBytes <= 0 || keyedBytes <= 0 || totalBytes < 0 || reserveBytes < 0) {
             throw new IllegalArgumentException("a quota must be positive, and no limit may be negative");
         }
+    }
+
+    public StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes) {
+        this(retentionDays, archiveBytes, keyedBytes, totalBytes, reserveBytes, retentionDays);
+    }
+
+    /** Returns the file retention of a row that does not state one. */
+    private static int presumedFileRetention(int retentionDays) {
+        return retentionDays == 0 ? 0 : Math.max(retentionDays, FORMER_FILE_RETENTION_DAYS);
     }
 
     public static StoreLimits of(Tables tables) {
@@ -50,7 +62,10 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
 
     private static StoreLimits decode(byte[] value) {
         return FORMAT.read(
-                value, in -> new StoreLimits(in.readInt(), in.readLong(), in.readLong(), in.readLong(), in.readLong()));
+                value, in -> {
+ int days = in.readInt();
+ return new StoreLimits(days, in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.available() > 0 ? in.readInt() : presumedFileRetention(days));
+ });
     }
 
     public CompletionStage<Tables.Outcome> save(Tables tables) {
@@ -60,6 +75,10 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
             out.writeLong(keyedBytes);
             out.writeLong(totalBytes);
             out.writeLong(reserveBytes);
+            // Earlier releases stop reading here, so the format version stays the same.
+            if (fileRetentionDays != presumedFileRetention(retentionDays)) {
+                out.writeInt(fileRetentionDays);
+            }
         });
         return tables.commit(Change.of().put(TABLE, KEY, value).build());
     }

@@ -1,5 +1,6 @@
 package org.trestle.feature.upload.catalog;
 
+import org.trestle.store.replica.StoreLimits;
 import java.time.Duration;
 import org.trestle.base.io.VersionedEncoding;
 
@@ -10,24 +11,43 @@ import org.trestle.base.io.VersionedEncoding;
  * @param url the origin of the files' URLs, without a trailing slash; empty for the default
  * @param accountBytes the quota of one account
  * @param totalBytes the quota of all accounts together, which counts each file once
+ * @param followsMessages whether the retention is that of archived messages; see {@link #under}
  */
 public record UploadPolicy(
-        boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
-    /**
+        boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention, boolean followsMessages) {
+ /** The longest retention, which stands for an unlimited one. */
+ public static final Duration UNLIMITED = Duration.ofDays(36_500);
+
+ /**
      * The default policy. Its file size limit is 100 MiB plus 16 bytes, to leave room for the authentication tag of an
      * encrypted file (XEP-0454).
      */
     public static final UploadPolicy DEFAULT =
-            new UploadPolicy(true, "", (100L << 20) + 16, 1L << 30, 20L << 30, Duration.ofDays(30));
+            new UploadPolicy(true, "", (100L << 20) + 16, 1L << 30, 20L << 30, UNLIMITED, true);
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
+    /** Creates a policy with a retention of its own. */
+    public UploadPolicy(boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
+        this(enabled, url, fileBytes, accountBytes, totalBytes, retention, false);
+    }
+
+    /** Returns the policy with the retention that it has while the store has these limits. */
+    public UploadPolicy under(StoreLimits limits) {
+        Duration days = limits.fileRetentionDays() == 0 ? UNLIMITED : Duration.ofDays(limits.fileRetentionDays());
+        return followsMessages ? new UploadPolicy(enabled, url, fileBytes, accountBytes, totalBytes, days, true) : this;
+    }
+
+    public boolean expires() {
+        return retention.compareTo(UNLIMITED) < 0;
+    }
+
     public UploadPolicy withEnabled(boolean on) {
-        return new UploadPolicy(on, url, fileBytes, accountBytes, totalBytes, retention);
+        return new UploadPolicy(on, url, fileBytes, accountBytes, totalBytes, retention, followsMessages);
     }
 
     public UploadPolicy withUrl(String origin) {
-        return new UploadPolicy(enabled, origin, fileBytes, accountBytes, totalBytes, retention);
+        return new UploadPolicy(enabled, origin, fileBytes, accountBytes, totalBytes, retention, followsMessages);
     }
 
     /** Returns the size of the largest file that can be accepted. */
@@ -42,7 +62,11 @@ public record UploadPolicy(
             out.writeLong(fileBytes);
             out.writeLong(accountBytes);
             out.writeLong(totalBytes);
-            out.writeLong(retention.toSeconds());
+            out.writeLong((followsMessages ? UNLIMITED : retention).toSeconds());
+            // Earlier releases stop reading here, so the format version stays the same.
+            if (followsMessages) {
+                out.writeBoolean(true);
+            }
         });
     }
 
@@ -55,6 +79,6 @@ public record UploadPolicy(
                         in.readLong(),
                         in.readLong(),
                         in.readLong(),
-                        Duration.ofSeconds(in.readLong())));
+                        Duration.ofSeconds(in.readLong()), in.available() > 0 && in.readBoolean()));
     }
 }

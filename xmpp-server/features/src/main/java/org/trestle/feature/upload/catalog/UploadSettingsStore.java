@@ -1,5 +1,8 @@
 package org.trestle.feature.upload.catalog;
 
+import java.time.Instant;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.store.replica.StoreLimits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.DataInputStream;
@@ -42,15 +45,24 @@ public final class UploadSettingsStore {
 
     public UploadPolicy policy() {
         Row row = tables.get(POLICY_TABLE, KEY);
-        return row == null ? UploadPolicy.DEFAULT : UploadPolicy.decode(row.value());
+        return (row == null ? UploadPolicy.DEFAULT : UploadPolicy.decode(row.value())).under(StoreLimits.of(tables));
     }
 
-    /** Returns the policy that a write to the replicated tables sets, or null if it does not concern the policy. */
-    public static @Nullable UploadPolicy policyAfter(Change.Op write) {
+    /** Returns the policy that is in force after a write to the replicated tables, or null if it cannot change the policy. */
+    public @Nullable UploadPolicy policyAfter(Change.Op write) {
         if (!write.table().equals(POLICY_TABLE) || !write.key().equals(KEY)) {
-            return null;
+            StoreLimits limits = StoreLimits.after(write);
+            return limits == null ? null : policy().under(limits);
         }
-        return write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value());
+        return (write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value())).under(StoreLimits.of(tables));
+    }
+
+    /** Returns the files that another policy would delete at once, and that the present one keeps. */
+    public DataLoss lossUnder(UploadPolicy other, Instant now) {
+        UploadPolicy present = policy();
+        return UploadStore.lossOf(tables.rows(UploadStore.TABLE).stream()
+                .flatMap(row -> Stream.ofNullable(UploadStore.decode(row)))
+                .filter(upload -> upload.expiry(other).isBefore(now) && !upload.expiry(present).isBefore(now)));
     }
 
     public CompletionStage<Tables.Outcome> save(UploadPolicy policy) {

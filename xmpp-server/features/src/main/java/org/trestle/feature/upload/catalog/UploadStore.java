@@ -1,5 +1,8 @@
 package org.trestle.feature.upload.catalog;
 
+import java.util.LongSummaryStatistics;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.ByteSizeFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -88,6 +91,15 @@ public final class UploadStore implements AutoCloseable {
         } catch (UnreadableDataException unreadable) {
             return null;
         }
+    }
+
+    /** Describes the stored files among these uploads. */
+    public static DataLoss lossOf(Stream<UploadRecord> deleted) {
+        LongSummaryStatistics sizes = deleted.filter(upload -> upload.stored() != null)
+                .mapToLong(UploadRecord::size)
+                .summaryStatistics();
+        String total = " (" + ByteSizeFormat.format(sizes.getSum()) + ")";
+        return DataLoss.of(sizes.getCount(), "uploaded file" + total, "uploaded files" + total);
     }
 
     public @Nullable UploadRecord get(String id) {
