@@ -1,5 +1,7 @@
 package org.trestle.feature.pubsub;
 
+import org.trestle.protocol.jid.BareJid;
+import java.util.concurrent.CompletionStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -144,6 +146,54 @@ final class PubSubServiceTest extends PubSubFixture {
         assertEquals("item-not-found", alice.refused(GET, BOB, itemsOf("n")));
         assertEquals("service-unavailable", alice.refused(GET, BOB, "<vCard xmlns='vcard-temp'/>"));
         alice.set(SERVICE, pubsub("<create node='blog'/>"));
+    }
+
+    private void deleteAccount(BareJid account) throws Exception {
+        TestCluster.Node node = cluster.node(0);
+        await(node.accounts.del(account.toString()));
+        try (TombstoneCleanupTask first = new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
+                TombstoneCleanupTask second = new TombstoneCleanupTask(
+                        cluster.node(1), cluster.node(1).store, cluster.timers, Runnable::run, cluster.node(1).registry)) {
+            CompletionStage<Void> concurrent = second.names().prepare(List.of(account.toString()));
+            await(first.names().prepare(List.of(account.toString())));
+            await(concurrent);
+        }
+    }
+
+    @Test
+    void aNodeWithASecondOwnerOutlivesItsCreator() throws Exception {
+        await(cluster.node(0).accounts.add(ALICE.toString(), "a password that is good", false));
+        alice.set(SERVICE, publication("news", "1", VALUE, "access_model", "whitelist"));
+        alice.set(SERVICE, affiliate(BOB, "owner"));
+        alice.set(SERVICE, subscribe(ALICE));
+        for (String id : List.of("2", "3", "4")) {
+            bob.set(SERVICE, publication("news", id, "<v xmlns='urn:test'>" + "x".repeat(200 << 10) + "</v>"));
+        }
+
+        deleteAccount(ALICE);
+
+        for (String id : List.of("1", "2", "3", "4")) {
+            assertContains("<item id='" + id, bob.get(SERVICE, pubsub("<items node='news'><item id='" + id + "'/></items>")));
+        }
+        assertContains("node='news'", bob.get(SERVICE, pubsub("<affiliations/>")));
+        assertEquals(1, bob.get(SERVICE, owner("<affiliations node='news'/>")).split("jid=", -1).length - 1);
+        assertFalse(bob.get(SERVICE, owner("<subscriptions node='news'/>")).contains("alice"));
+        assertEquals("not-allowed closed-node", client(0, "alice", "new").refused(GET, SERVICE, itemsOf("news")));
+        bob.set(SERVICE, publication("news", "5", VALUE));
+        bob.set(SERVICE, owner("<delete node='news'/>"));
+        bob.set(SERVICE, pubsub("<create node='news'/>"));
+    }
+
+    @Test
+    void aNodeWithTheItemsOfOthersOutlivesItsCreatorWithoutANewOwner() throws Exception {
+        await(cluster.node(0).accounts.add(ALICE.toString(), "a password that is good", false));
+        alice.set(SERVICE, publication("board", "1", VALUE, "publish_model", "open"));
+        bob.set(SERVICE, publication("board", "2", VALUE));
+
+        deleteAccount(ALICE);
+
+        assertEquals(List.of("1", "2"), bob.ids(SERVICE, "board"));
+        assertEquals("forbidden", bob.refused(GET, SERVICE, owner("<affiliations node='board'/>")));
     }
 
     @Test

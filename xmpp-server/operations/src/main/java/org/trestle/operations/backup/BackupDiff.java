@@ -1,5 +1,6 @@
 package org.trestle.operations.backup;
 
+import org.trestle.auth.accounts.PubSubNodeHolders;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -172,9 +173,9 @@ final class BackupDiff {
             restoredAccounts.add(owner);
         }
         // An owner without a localpart is a gateway. Its deleted uploads stay deleted, like those of an existing
-        // account. A pool that returns gets its addresses back.
+        // account, and so does a node without a creator. A pool that returns gets its addresses back.
         if (!isPreserved(saved.table())
-                || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null)
+                || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null && !PubSubNodeHolders.contains(owner))
                 || (PoolBackup.isAddressTable(saved.table()) && !PoolBackup.belongsToPool(now, saved))) {
             put(saved);
         }

@@ -1,5 +1,6 @@
 package org.trestle.feature.pubsub.model;
 
+import org.trestle.auth.accounts.PubSubNodeHolders;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -61,10 +62,17 @@ public record PubSubNode(
                 : affiliations.getOrDefault(entity.bare(), PubSubAffiliation.NONE);
     }
 
+    /** Returns false if the creator's account has been deleted, so that {@link #creator} names only the node's holder. */
+    public boolean hasCreator() {
+        return !PubSubNodeHolders.contains(creator.toString());
+    }
+
     /** Returns the affiliations including that of the creator. */
     public Map<Jid, PubSubAffiliation> allAffiliations() {
         Map<Jid, PubSubAffiliation> all = new LinkedHashMap<>();
-        all.put(creator, PubSubAffiliation.OWNER);
+        if (hasCreator()) {
+ all.put(creator, PubSubAffiliation.OWNER);
+ }
         all.putAll(affiliations);
         return all;
     }

@@ -202,7 +202,9 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
         List<Field> fields = new ArrayList<>();
         METADATA.forEach(
                 option -> fields.add(Field.result(option.field(), node.config().list(option))));
-        fields.add(Field.result("pubsub#creator", List.of(node.creator().toString())));
+        if (node.hasCreator()) {
+ fields.add(Field.result("pubsub#creator", List.of(node.creator().toString())));
+ }
         fields.add(Field.result(
                 "pubsub#creation_date",
                 List.of(Instant.ofEpochMilli(node.createdMillis()).toString())));

@@ -17,8 +17,8 @@ import org.trestle.protocol.stanza.StanzaErrorException;
 
 /**
  * Removes the affiliations and subscriptions of deleted accounts and call bridges from the pubsub nodes of other
- * accounts, so that a new account with the same name does not inherit them. It also frees the names of the nodes that
- * the deleted accounts created at a pubsub service.
+ * accounts, so that a new account with the same name does not inherit them. Of the nodes that
+ * the deleted accounts created at a pubsub service, it keeps the shared ones, and frees the names of the others.
  */
 public final class DeletedAccountPubSubCleaner implements DeletedAccountTombstones.Cleaner {
     private final PubSubStore store;
@@ -31,6 +31,12 @@ public final class DeletedAccountPubSubCleaner implements DeletedAccountTombston
 
     @Override
     public CompletionStage<Void> clean(Collection<String> names, Predicate<String> deleted) {
+        return store.keeper(executor)
+                .keepShared(deleted)
+                .thenComposeAsync(done -> removeRights(names, deleted), executor);
+    }
+
+    private CompletionStage<Void> removeRights(Collection<String> names, Predicate<String> deleted) {
         Set<Integer> hashes = names.stream().map(String::hashCode).collect(Collectors.toSet());
         CompletionStage<Void> steps = store.index().releaseNames(deleted);
         for (PubSubIndexStore.Location location : store.index().nodesWithMembers(hashes::contains)) {

@@ -84,6 +84,16 @@ public final class NodeRepository {
         return isPersonal() && node.name().equals(name);
     }
 
+    /** Returns the record key of a node at a publish-subscribe service. */
+    static String nodeKey(Jid service, String name) {
+        return NODES + service + SEPARATOR + name;
+    }
+
+    /** Returns the start of the record keys of that node's items. */
+    static String itemPrefix(Jid service, String name) {
+        return ITEMS + service + SEPARATOR + name + SEPARATOR;
+    }
+
     private String nodeKey(String name) {
         return NODES + scope + name;
     }

@@ -103,6 +103,10 @@ public final class PubSubCodec {
         });
     }
 
+    static Jid decodePublisher(byte[] item) {
+        return FORMAT.read(item, in -> Jid.of(in.readUTF()));
+    }
+
     static PublishedItem decodeItem(String id, long publishedMillis, byte[] value) {
         return FORMAT.read(value, in -> {
             Jid publisher = Jid.of(in.readUTF());

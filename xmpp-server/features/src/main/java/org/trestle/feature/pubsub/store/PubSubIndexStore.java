@@ -69,7 +69,7 @@ public final class PubSubIndexStore {
         this.tables = cluster.tables();
     }
 
-    private static String text(Row row) {
+    static String text(Row row) {
         return new String(row.value(), StandardCharsets.UTF_8);
     }
 
@@ -137,7 +137,12 @@ public final class PubSubIndexStore {
             IntBuffer hashes = ByteBuffer.wrap(row.value()).asIntBuffer();
             if (IntStream.range(0, hashes.limit()).map(hashes::get).anyMatch(matches)) {
                 String[] parts = row.key().split("/", 3);
-                nodes.add(new Location(BareJid.of(parts[0]), Jid.of(parts[1]), parts[2]));
+                Location node = new Location(BareJid.of(parts[0]), Jid.of(parts[1]), parts[2]);
+                // A rollback can bring back an account's former copy of a node that is now stored elsewhere.
+                BareJid creator = creator(node.service(), node.name());
+                if (creator == null || creator.equals(node.account())) {
+                    nodes.add(node);
+                }
             }
         }
         return nodes;
@@ -145,7 +150,7 @@ public final class PubSubIndexStore {
 
     /**
      * Removes from the name index the pubsub nodes that deleted accounts had created at a pubsub service, so that the
-     * names can be used again. The nodes themselves were deleted with those accounts.
+     * names can be used again. The nodes themselves are deleted with those accounts.
      */
     public CompletionStage<Void> releaseNames(Predicate<String> isDeleted) {
         Change.Builder change = Change.of();
@@ -157,6 +162,13 @@ public final class PubSubIndexStore {
         return stale.isEmpty()
                 ? CompletableFuture.completedFuture(null)
                 : tables.commit(change.build()).thenCompose(outcome -> releaseNames(isDeleted));
+    }
+
+    /** Adds the writes with which the indexes lead to another account's copy of a node. */
+    void move(Change.Builder change, Row name, PubSubNode copy) {
+        String account = copy.creator().toString();
+        change.put(NAMES, name.key(), account.getBytes(StandardCharsets.UTF_8), name.version());
+        update(change, MEMBERS, account + "/" + name.key(), memberHashes(copy));
     }
 
     /** Adds the index updates for a transaction's writes to {@code change}. */

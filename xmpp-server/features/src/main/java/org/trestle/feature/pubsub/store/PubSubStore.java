@@ -47,6 +47,10 @@ public final class PubSubStore {
         this.index = new PubSubIndexStore(cluster);
     }
 
+    SharedNodeKeeper keeper(Executor executor) {
+        return new SharedNodeKeeper(tables, store, index, executor);
+    }
+
     public PubSubIndexStore index() {
         return index;
     }
