@@ -1,5 +1,9 @@
 package org.trestle.server;
 
+import org.trestle.server.ReusingKeyDerivation;
+import org.trestle.server.TestCluster;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
+import org.trestle.server.Peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -196,6 +200,23 @@ final class DeletedAccountsTest extends RoomFixture {
         assertTrue(spaces.list().get(0).isOwnedBy(KIM));
         await(accounts.del(KIM));
         await(accounts.add(KIM, "second", false));
+        assertFalse(spaces.list().get(0).isOwnedBy(KIM));
+    }
+
+    @Test
+    void aSpaceThatADeletedAccountHasCreatedStaysOnlyIfItHasOtherMembers() throws Exception {
+        MeetingSpaceStore spaces = new MeetingSpaceStore(tables, new SecureRandom());
+        Map<MeetingSpaceField, String> own = Map.of(MeetingSpaceField.OWNER_JID, KIM, MeetingSpaceField.PERSONAL, "true");
+        await(accounts.add("lee@trestle.test", "a password", false));
+        await(spaces.add(own, MeetingSpaceStore.Generate.NOTHING));
+        String shared = spaces.list().get(0).id();
+        await(spaces.add(own, MeetingSpaceStore.Generate.NOTHING));
+        await(new SpaceAccessEditor(cluster.node(1), new SecureRandom()).addMember(shared, "lee@trestle.test"));
+
+        await(accounts.del(KIM));
+        awaitCleanup();
+
+        assertEquals(List.of(shared), spaces.list().stream().map(space -> space.id()).toList());
         assertFalse(spaces.list().get(0).isOwnedBy(KIM));
     }
 

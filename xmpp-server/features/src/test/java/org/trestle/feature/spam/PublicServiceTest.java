@@ -1,5 +1,6 @@
 package org.trestle.feature.spam;
 
+import org.trestle.runtime.console.DataLoss;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -100,9 +101,7 @@ final class PublicServiceTest {
         commands.addAll(CommandDefinition.bind(
                 RoomModerationCommands.definitions(),
                 new RoomModerationCommands(
-                        node,
-                        node.accounts,
-                        () -> site.servers.get(0).feature(MucFeature.class).operatorActions())));
+                        node, node.accounts, owner -> DataLoss.NONE, () -> site.servers.get(0).feature(MucFeature.class).operatorActions())));
     }
 
     @AfterEach

@@ -1,5 +1,7 @@
 package org.trestle.operations.xmpp;
 
+import java.util.stream.Stream;
+import org.trestle.feature.upload.catalog.UploadStore;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;
@@ -136,7 +138,10 @@ public final class UserCommands {
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
         DataLoss loss;
         try {
-            loss = store.storedDataOf(CredentialNormalizer.bareJid(request.argument(0)));
+            String jid = CredentialNormalizer.bareJid(request.argument(0));
+            loss = store.storedDataOf(jid)
+                    .and(UploadStore.lossOf(cluster.tables().rows(UploadStore.TABLE, jid + "/").stream()
+                            .flatMap(row -> Stream.ofNullable(UploadStore.decode(row)))));
         } catch (ConsoleException | IllegalArgumentException unknown) {
             // The deletion reports an invalid JID, and must also work while the store cannot be read.
             loss = DataLoss.NONE;

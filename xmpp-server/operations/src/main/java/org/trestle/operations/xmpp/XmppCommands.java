@@ -1,5 +1,7 @@
 package org.trestle.operations.xmpp;
 
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -271,6 +273,10 @@ public final class XmppCommands {
     }
 
     private Confirmation reset(ConsoleRequest request) throws ConsoleException {
+        // The command is known for deleting call bridges, but a component takes its users' subscriptions with it.
+        DataLossGuard.confirm(request, new DataLoss(callBridges.gateways().list().stream()
+                .map(gateway -> "the component " + gateway.name())
+                .toList()));
         boolean disabled =
                 cluster.status().clustered() && new ClusterLeaveProcedure(cluster, membership, xmpp).leave(request);
         for (var bridge : callBridges.list()) {

@@ -214,7 +214,8 @@ public final class MeetingSpaceStore {
 
     /**
      * Unsets the owner of each space whose owner is a deleted account, so that a later account with the same name does
-     * not inherit the space. A space that the account has created itself is deleted. Its memberships end too.
+     * not inherit the space. A space that the account has created itself is deleted, unless it has other members. The account's
+     * memberships end too.
      */
     public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
         List<CompletableFuture<?>> changes = new ArrayList<>();
@@ -225,8 +226,8 @@ public final class MeetingSpaceStore {
                     changes.add(update(() -> {
                                 Row row = existing(listed.id());
                                 MeetingSpace space = readable(row);
-                                if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null) {
-                                    return deletion(row, Guard.NONE);
+                                if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null && space.members().stream().allMatch(deleted)) {
+ return deletion(row, Guard.NONE);
                                 }
                                 Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
                                         ? Map.of(MeetingSpaceField.OWNER_JID, "")

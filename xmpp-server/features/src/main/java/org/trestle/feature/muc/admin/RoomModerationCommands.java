@@ -1,5 +1,8 @@
 package org.trestle.feature.muc.admin;
 
+import org.trestle.feature.muc.maintenance.OperatorRoomAdministration;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -40,11 +43,13 @@ public final class RoomModerationCommands {
 
     private final Cluster cluster;
     private final Accounts accounts;
+ private final DataLossGuard.OwnerEstimator store;
     private final ClusterWideSettingsStore settings;
     private final Supplier<@Nullable RoomOperatorActions> rooms;
 
     /** @param rooms supplies null while XMPP is not running on this node */
-    public RoomModerationCommands(Cluster cluster, Accounts accounts, Supplier<@Nullable RoomOperatorActions> rooms) {
+    public RoomModerationCommands(Cluster cluster, Accounts accounts, DataLossGuard.OwnerEstimator store, Supplier<@Nullable RoomOperatorActions> rooms) {
+ this.store = store;
         this.accounts = accounts;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.cluster = cluster;
@@ -104,8 +109,24 @@ public final class RoomModerationCommands {
         if (fields.isEmpty()) {
             throw new ConsoleException("name at least one setting, such as --members-only on");
         }
+        if (request.has("--persistent") && !request.isOn("--persistent")) {
+            requireNoArchive(room);
+        }
         await(room, actions().configure(room, fields));
         return Confirmation.of("the settings of " + room + " were changed");
+    }
+
+    /** A room that becomes temporary is deleted with its archive when its last occupant leaves. */
+    private void requireNoArchive(BareJid room) throws ConsoleException {
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        OperatorRoomAdministration.Details details = new OperatorRoomAdministration(cluster.tables()).describe(room);
+        DataLoss loss = details != null && details.summary().persistent() ? store.storedDataOf(room.toString()) : DataLoss.NONE;
+        if (!loss.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a temporary room ends with its last occupant, which would permanently delete " + loss.describe()
+                            + ". Nothing was changed; if that is intended, first run \"xmpp store erase " + room + " --force\"");
+        }
     }
 
     /** Translates the options into the fields of an owner's configuration form. */
