@@ -74,7 +74,7 @@ final class DeletionInventoryTest {
     void theManualShowsTheInventory() throws IOException {
         GeneratedPage page = new GeneratedPage("deletion.md", "What deletes data", """
                 Everything that deletes stored data either touches only what you name, or refuses and names the rest. The routes in `/api/v2` and the web
-                console run these commands. A command that writes a file replaces an existing one only with `--force`.
+                console run these commands. `trestle data set-aside` deletes nothing, and `apt purge` a node's whole data directory.
                 """);
         addRows(page.section("Commands"), DeletionInventory.COMMANDS);
         addRows(page.section("Requests"), DeletionInventory.REQUESTS);
