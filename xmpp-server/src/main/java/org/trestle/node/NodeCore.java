@@ -1,7 +1,6 @@
 package org.trestle.node;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +14,6 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.pki.CertificateFingerprint;
-import org.trestle.cluster.pki.ClusterIdentityProbe;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
@@ -24,6 +22,7 @@ import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.FormerMemberProbe;
 import org.trestle.operations.backup.LiveOriginalGuard;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.backup.TrialIsolation;
@@ -238,7 +237,7 @@ final class NodeCore {
                 services.changes,
                 access.accounts,
                 access.deletedNames,
-                new LiveOriginalGuard(cluster, member -> ClusterIdentityProbe.probe(member, Instant.now())));
+                new LiveOriginalGuard(cluster, new FormerMemberProbe(timers::now)));
     }
 
     DrainCapability.Parts forDrains() {

@@ -303,11 +303,11 @@ final class BackupProceduresTest {
     @Test
     void aRestoreIsRefusedWhileTheOriginalRunsButNotByANewNodeAtItsAddress() throws IOException {
         section.notes.put(SAM, "newer");
-        node.clustersByHost.put("10.61.7.1", new ClusterIdentity("old", Instant.EPOCH, Duration.ZERO));
+        node.formerMembers.clustersByHost.put("10.61.7.1", new ClusterIdentity("old", Instant.EPOCH, Duration.ZERO));
         assertContains("still runs on xmpp1 (10.61.7.1:5290)", run(1, "backup restore night --force"));
         assertEquals("newer", section.notes.get(SAM));
 
-        node.clustersByHost.put(
+        node.formerMembers.clustersByHost.put(
                 "10.61.7.1", new ClusterIdentity("new", Instant.parse("2026-11-22T00:00:00Z"), Duration.ZERO));
         run(0, "backup restore night --force");
         assertEquals(SAVED, section.notes);

@@ -1,8 +1,8 @@
 package org.trestle.node;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Everything that deletes stored data, with the tests that show how far each deletion reaches. */
 final class DeletionInventory {
@@ -22,38 +22,275 @@ final class DeletionInventory {
     /** @param label the row's first cell, or null for the list of its commands */
     record Row(@Nullable String label, String deletes, String limit, List<Proof> proofs) {}
 
-    static final List<Row> COMMANDS = List.of(new Row(null, "The account with its archive, profile, contacts, files and rights, and its own spaces", "[Rooms, shared nodes and spaces, and others' copies](accounts.md#deleted-accounts) stay.", List.of(new Proof("xmpp user del", "probe DeletedAccountsTest#aRoomWithoutOwnersStaysPersistent DeletedAccountsTest#archivesAndKeyedRecordsAreDeletedWithTheAccount DeletedAccountsTest#aSpaceThatADeletedAccountHasCreatedStaysOnlyIfItHasOtherMembers PubSubServiceTest#aNodeWithASecondOwnerOutlivesItsCreator"))),
-new Row(null, "With `--delete-data`, the accounts whose entries have new IDs, as above", "Without it, they are suspended.", List.of(new Proof("xmpp ldap sync", "LdapSyncTest#anEntryThatIsAddedAgainKeepsItsDataUntilTheOperatorDecides LdapSyncTest#aRebuiltDirectoryDeletesNothingUntilTheOperatorDecides"))),
-new Row(null, "The named room, archive, node, files or records", "Each shows the loss and needs `--force`, except for one file's link.", List.of(new Proof("xmpp room destroy, xmpp store erase", "probe"), new Proof("xmpp pubsub del", "pubsub.txt PubSubServiceTest#anOperatorListsAndDeletesNodes"), new Proof("xmpp upload del", "upload.txt"), new Proof("call history erase", "CallHistoryTest#aPersonIsErasedFromRecordsAndWaitingEvents"))),
-new Row(null, "With `--persistent off`, the room once it is empty", "It refuses a room with archived messages.", List.of(new Proof("xmpp room set", "probe"))),
-new Row(null, "What exceeds a lower limit", "They show the loss, and need `--force`.", List.of(new Proof("xmpp store limits", "StoreRepairTest#lowerLimitsShowWhatTheyWouldDelete DeletionScopeTest#aShorterRetentionOfMessagesNamesTheFilesThatItWouldDelete"), new Proof("xmpp upload limits", "UploadReplicationTest#aShorterRetentionNeedsForceIfItDeletesFiles"), new Proof("call history retention", "call-history.txt"), new Proof("backup schedule set", "BackupScheduleTest#returningToADestinationWithMoreBackupsNeedsForce"))),
-new Row(null, "What only that database, bucket, copy or queue has", "They show the loss, and need `--force`.", List.of(new Proof("xmpp store postgres enable, xmpp store postgres disable", "postgres.txt"), new Proof("xmpp upload s3 enable, xmpp upload s3 remove", "UploadReplicationTest#commandsThatWouldLoseFilesInTheBucketNeedForce"), new Proof("xmpp store rebuild", "StoreRepairTest#acceptingALossShowsItsAmount"), new Proof("call webhook del", "call-history.txt"))),
-new Row(null, "What the backup lacks", "They show the loss, and need `--force`. A rollback first saves the present state.", List.of(new Proof("backup rollback", "BackupProceduresTest#aRollbackGivesAReusedNameItsOwnData BackupProceduresTest#aRollbackKeepsTheLimitsIfThoseOfTheBackupWouldDeleteData"), new Proof("backup restore", "BackupProceduresTest#anInterruptedRestoreContinuesWithoutForce"))),
-new Row(null, "What only this node, or the removed one, has", "They show the loss, and need `--drop-data` or `--force`.", List.of(new Proof("xmpp cluster join", "JoinDataLossCheckTest#findsRowsThatOnlyThisNodeHas"), new Proof("xmpp cluster remove, xmpp cluster disable", "UploadReplicationTest#aMemberWithTheOnlyCopyCannotBeRemovedUntilAnotherHasOne MembershipPolicyTest#aNodeWithoutAQuorumLeavesOnlyByForce"))),
-new Row(null, "The changes of the other history", "Its nodes [set their data aside](../how-to/sites.md#bring-the-lost-site-back).", List.of(new Proof("xmpp cluster keep-history", "MachineRecoveryIT#theRestoredMajorityKeepsItsHistoryAndTheOtherNodeSetsItsFilesAside"), new Proof("site takeover, site rejoin", "TakeoverIT#theMinorityTakesOverFromItsNewestLogAndTheMajorityRejoins"))),
-new Row(null, "All call bridges", "It names the components, and needs `--force` for them. Users and domains stay.", List.of(new Proof("xmpp reset", "probe"))),
-new Row(null, "It, and the rights and subscriptions that it had or gave", "Accounts and rooms stay.", List.of(new Proof("xmpp callbridge del, xmpp component del, xmpp group del", "probe"))),
-new Row(null, "The settings of rooms that only a pool's record protects", "They name the rooms, and need `--force`.", List.of(new Proof("xmpp callbridge pool, xmpp callbridge retire-standby", "pool.txt"))),
-new Row(null, "What has expired by the new time", "Nothing expires by an unconfirmed jump.", List.of(new Proof("xmpp clock confirm", "ClockIT#aJumpDeletesNothingUntilItIsConfirmed"))),
-new Row(null, "Credentials and memberships", "Messages, files and rooms stay.", List.of(new Proof("xmpp user end-access, xmpp user revoke", "probe"), new Proof("xmpp oidc link, xmpp oidc unlink", "oidc.txt"), new Proof("xmpp oidc revoke", "RevocationTest#revokingADevicePasswordEndsOnlyWhatWasDerivedFromIt"), new Proof("xmpp cluster secrets replace", "cluster-secrets.txt"))),
-new Row("The other commands with `del`, `remove`, `revoke`, `retire`, `withdraw`, `close`, `unpublish` or `forget`, and those that turn a setting off", "The named entry, with its secrets", "The accounts and rooms of a domain or a service stay.", List.of(new Proof("xmpp multi_domain del, xmpp muc del, xmpp jitsi disable, xmpp motd del, xmpp admin del, xmpp group member del, xmpp group room del, xmpp reach close, xmpp invite revoke, xmpp contact del, xmpp federation remove, xmpp callbridge withdraw, xmpp component withdraw, user del, user ssh disable, space del, turn credentials del", "probe"), new Proof("xmpp spam del", "spam.txt"), new Proof("xmpp ldap del", "ldap.txt"), new Proof("xmpp oidc del", "oidc.txt"), new Proof("xmpp jitsi tokens disable, xmpp jitsi files disable", "jitsi.txt"), new Proof("xmpp federation ca remove", "federation.txt"), new Proof("user key del", "ssh.txt"), new Proof("space branding del", "spaces.txt"), new Proof("turn credentials retire, turn delete public-ip", "turn.txt"), new Proof("turn credentials revoke", "ReplicatedTurnCredentialStoreTest#aRevokedUserIsRefusedUntilNewCredentials"), new Proof("dns del forwardzone, dns del rr", "dns.txt"), new Proof("syslog server del", "syslog.txt"), new Proof("edge remove, edge unpublish", "edge.txt"), new Proof("site forget", "sites.txt"), new Proof("xmpp cluster forget-address", "floating.txt"), new Proof("backup schedule off", "backup.txt"), new Proof("xmpp room defaults reset", "room-admin.txt"))),
-new Row(null, "With `--prune` or `--prune-managed`, [settings that the file lacks](settings.md#deletion)", "Accounts and rooms stay, and it never passes `--force`.", List.of(new Proof("settings apply", "SettingsFileTest#onlyTheSectionsOfTheFileArePrunedAndOnlyOnRequest SettingsAccessTest#exactlyWhatTheFileManagedIsRemoved"))));
+    static final List<Row> COMMANDS = List.of(
+            new Row(
+                    null,
+                    "The account with its archive, profile, contacts, files and rights, and its own spaces",
+                    "[Rooms, shared nodes and spaces, and others' copies](accounts.md#deleted-accounts) stay.",
+                    List.of(
+                            new Proof(
+                                    "xmpp user del",
+                                    "probe DeletedAccountsTest#aRoomWithoutOwnersStaysPersistent DeletedAccountsTest#archivesAndKeyedRecordsAreDeletedWithTheAccount DeletedAccountsTest#aSpaceThatADeletedAccountHasCreatedStaysOnlyIfItHasOtherMembers PubSubServiceTest#aNodeWithASecondOwnerOutlivesItsCreator"))),
+            new Row(
+                    null,
+                    "With `--delete-data`, the accounts whose entries have new IDs, as above",
+                    "Without it, they are suspended.",
+                    List.of(
+                            new Proof(
+                                    "xmpp ldap sync",
+                                    "LdapSyncTest#anEntryThatIsAddedAgainKeepsItsDataUntilTheOperatorDecides LdapSyncTest#aRebuiltDirectoryDeletesNothingUntilTheOperatorDecides"))),
+            new Row(
+                    null,
+                    "The named room, archive, node, files or records",
+                    "Each shows the loss and needs `--force`, except for one file's link.",
+                    List.of(
+                            new Proof("xmpp room destroy, xmpp store erase", "probe"),
+                            new Proof("xmpp pubsub del", "pubsub.txt PubSubServiceTest#anOperatorListsAndDeletesNodes"),
+                            new Proof("xmpp upload del", "upload.txt"),
+                            new Proof(
+                                    "call history erase",
+                                    "CallHistoryTest#aPersonIsErasedFromRecordsAndWaitingEvents"))),
+            new Row(
+                    null,
+                    "With `--persistent off`, the room once it is empty",
+                    "It refuses a room with archived messages.",
+                    List.of(new Proof("xmpp room set", "probe"))),
+            new Row(
+                    null,
+                    "What exceeds a lower limit",
+                    "They show the loss, and need `--force`.",
+                    List.of(
+                            new Proof(
+                                    "xmpp store limits",
+                                    "StoreRepairTest#lowerLimitsShowWhatTheyWouldDelete DeletionScopeTest#aShorterRetentionOfMessagesNamesTheFilesThatItWouldDelete"),
+                            new Proof(
+                                    "xmpp upload limits",
+                                    "UploadReplicationTest#aShorterRetentionNeedsForceIfItDeletesFiles"),
+                            new Proof("call history retention", "call-history.txt"),
+                            new Proof(
+                                    "backup schedule set",
+                                    "BackupScheduleTest#returningToADestinationWithMoreBackupsNeedsForce"))),
+            new Row(
+                    null,
+                    "What only that database, bucket, copy or queue has",
+                    "They show the loss, and need `--force`.",
+                    List.of(
+                            new Proof("xmpp store postgres enable, xmpp store postgres disable", "postgres.txt"),
+                            new Proof(
+                                    "xmpp upload s3 enable, xmpp upload s3 remove",
+                                    "UploadReplicationTest#commandsThatWouldLoseFilesInTheBucketNeedForce"),
+                            new Proof("xmpp store rebuild", "StoreRepairTest#acceptingALossShowsItsAmount"),
+                            new Proof("call webhook del", "call-history.txt"))),
+            new Row(
+                    null,
+                    "What the backup lacks",
+                    "They show the loss, and need `--force`. A rollback first saves the present state.",
+                    List.of(
+                            new Proof(
+                                    "backup rollback",
+                                    "BackupProceduresTest#aRollbackGivesAReusedNameItsOwnData BackupProceduresTest#aRollbackKeepsTheLimitsIfThoseOfTheBackupWouldDeleteData"),
+                            new Proof(
+                                    "backup restore",
+                                    "BackupProceduresTest#anInterruptedRestoreContinuesWithoutForce"))),
+            new Row(
+                    null,
+                    "What only this node, or the removed one, has",
+                    "They show the loss, and need `--drop-data` or `--force`.",
+                    List.of(
+                            new Proof("xmpp cluster join", "JoinDataLossCheckTest#findsRowsThatOnlyThisNodeHas"),
+                            new Proof(
+                                    "xmpp cluster remove, xmpp cluster disable",
+                                    "UploadReplicationTest#aMemberWithTheOnlyCopyCannotBeRemovedUntilAnotherHasOne MembershipPolicyTest#aNodeWithoutAQuorumLeavesOnlyByForce"))),
+            new Row(
+                    null,
+                    "The changes of the other history",
+                    "Its nodes [set their data aside](../how-to/sites.md#bring-the-lost-site-back).",
+                    List.of(
+                            new Proof(
+                                    "xmpp cluster keep-history",
+                                    "MachineRecoveryIT#theRestoredMajorityKeepsItsHistoryAndTheOtherNodeSetsItsFilesAside"),
+                            new Proof(
+                                    "site takeover, site rejoin",
+                                    "TakeoverIT#theMinorityTakesOverFromItsNewestLogAndTheMajorityRejoins"))),
+            new Row(
+                    null,
+                    "All call bridges",
+                    "It names the components, and needs `--force` for them. Users and domains stay.",
+                    List.of(new Proof("xmpp reset", "probe"))),
+            new Row(
+                    null,
+                    "It, and the rights and subscriptions that it had or gave",
+                    "Accounts and rooms stay.",
+                    List.of(new Proof("xmpp callbridge del, xmpp component del, xmpp group del", "probe"))),
+            new Row(
+                    null,
+                    "The settings of rooms that only a pool's record protects",
+                    "They name the rooms, and need `--force`.",
+                    List.of(new Proof("xmpp callbridge pool, xmpp callbridge retire-standby", "pool.txt"))),
+            new Row(
+                    null,
+                    "What has expired by the new time",
+                    "Nothing expires by an unconfirmed jump.",
+                    List.of(new Proof("xmpp clock confirm", "ClockIT#aJumpDeletesNothingUntilItIsConfirmed"))),
+            new Row(
+                    null,
+                    "Credentials and memberships",
+                    "Messages, files and rooms stay.",
+                    List.of(
+                            new Proof("xmpp user end-access, xmpp user revoke", "probe"),
+                            new Proof("xmpp oidc link, xmpp oidc unlink", "oidc.txt"),
+                            new Proof(
+                                    "xmpp oidc revoke",
+                                    "RevocationTest#revokingADevicePasswordEndsOnlyWhatWasDerivedFromIt"),
+                            new Proof("xmpp cluster secrets replace", "cluster-secrets.txt"))),
+            new Row(
+                    "The other commands with `del`, `remove`, `revoke`, `retire`, `withdraw`, `close`, `unpublish` or `forget`, and those that turn a setting off",
+                    "The named entry, with its secrets",
+                    "The accounts and rooms of a domain or a service stay.",
+                    List.of(
+                            new Proof(
+                                    "xmpp multi_domain del, xmpp muc del, xmpp jitsi disable, xmpp motd del, xmpp admin del, xmpp group member del, xmpp group room del, xmpp reach close, xmpp invite revoke, xmpp contact del, xmpp federation remove, xmpp callbridge withdraw, xmpp component withdraw, user del, user ssh disable, space del, turn credentials del",
+                                    "probe"),
+                            new Proof("xmpp spam del", "spam.txt"),
+                            new Proof("xmpp ldap del", "ldap.txt"),
+                            new Proof("xmpp oidc del", "oidc.txt"),
+                            new Proof("xmpp jitsi tokens disable, xmpp jitsi files disable", "jitsi.txt"),
+                            new Proof("xmpp federation ca remove", "federation.txt"),
+                            new Proof("user key del", "ssh.txt"),
+                            new Proof("space branding del", "spaces.txt"),
+                            new Proof("turn credentials retire, turn delete public-ip", "turn.txt"),
+                            new Proof(
+                                    "turn credentials revoke",
+                                    "ReplicatedTurnCredentialStoreTest#aRevokedUserIsRefusedUntilNewCredentials"),
+                            new Proof("dns del forwardzone, dns del rr", "dns.txt"),
+                            new Proof("syslog server del", "syslog.txt"),
+                            new Proof("edge remove, edge unpublish", "edge.txt"),
+                            new Proof("site forget", "sites.txt"),
+                            new Proof("xmpp cluster forget-address", "floating.txt"),
+                            new Proof("backup schedule off", "backup.txt"),
+                            new Proof("xmpp room defaults reset", "room-admin.txt"))),
+            new Row(
+                    null,
+                    "With `--prune` or `--prune-managed`, [settings that the file lacks](settings.md#deletion)",
+                    "Accounts and rooms stay, and it never passes `--force`.",
+                    List.of(
+                            new Proof(
+                                    "settings apply",
+                                    "SettingsFileTest#onlyTheSectionsOfTheFileArePrunedAndOnlyOnRequest SettingsAccessTest#exactlyWhatTheFileManagedIsRemoved"))));
 
-    static final List<Row> REQUESTS = List.of(new Row("`DELETE` in `/api/v1`", "The named space, access method, membership or TURN server", "The records of calls stay.", List.of(new Proof("/api/v1/coSpaces/{id}", "ApiV1SpacesTest#createsChangesAndDeletesASpace CallHistoryTest#theRecordOfADeletedSpaceKeepsItsNameAndTag"), new Proof("/api/v1/coSpaces/{id}/accessMethods/{childId}, /api/v1/coSpaces/{id}/coSpaceUsers/{childId}", "ApiV1SpacesTest#managesAccessMethodsAndMembers SpaceAccessTest#anAccessMethodHasItsOwnCredentialsAndItsDeletionEndsOnlyItsAdmissions"), new Proof("/api/v1/turnServers/{id}", "ApiV1Test#externalServersAreOfferedBesideOwnRelays"))),
-new Row("A user unregisters (XEP-0077), or an administrator deletes one (XEP-0133)", "As `xmpp user del`", "As there", List.of(new Proof("", "RegisterTest#removingAnAccountIsAnsweredAndEndsAllItsSessions AdminTest#deletesSeveralWithTheirSessions"))),
-new Row("An owner destroys a room, or the last occupant leaves a temporary one", "The room with its archive", "Persistent rooms stay when they are empty.", List.of(new Proof("", "RoomsTest#emptyRoomIsDeletedUnlessPersistent RoomCleanupTest#anOwnerDestroysARoomThatDoesNotFitIntoOneCommand"))),
-new Row("A moderator retracts a message", "Its content", "Others are refused.", List.of(new Proof("", "RoomModerationTest#retractionIsBroadcastAndDeletesTheContent RoomModerationTest#onlyModeratorsRetractAndOnlyOccupantMessages"))),
-new Row("Publish-subscribe: `retract`, `purge`, `delete`, or a publication to a full node", "The named items or node, or the oldest item", "Only an owner deletes others' items on request.", List.of(new Proof("", "PubSubServiceTest#affiliationsDecideWhoPublishesAndRetracts PepTest#keepsItemsInOrderAndEvictsTheOldest"))),
-new Row("A user removes a contact", "That item, and both subscriptions", "The contact's own item stays.", List.of(new Proof("", "PresenceSubscriptionsTest#removingAContactCancelsBothSubscriptions"))),
-new Row("A client confirms offline messages, or reads them in its archive", "Their offline copies", "A copy stays if the archive lacks it.", List.of(new Proof("", "OfflineOverflowTest#aClientThatVanishesWithoutConfirmingGetsThemAgain AccountArchiveTest#offlineCopiesOfMessagesThatHaveLeftTheArchiveAreDelivered"))));
+    static final List<Row> REQUESTS = List.of(
+            new Row(
+                    "`DELETE` in `/api/v1`",
+                    "The named space, access method, membership or TURN server",
+                    "The records of calls stay.",
+                    List.of(
+                            new Proof(
+                                    "/api/v1/coSpaces/{id}",
+                                    "ApiV1SpacesTest#createsChangesAndDeletesASpace CallHistoryTest#theRecordOfADeletedSpaceKeepsItsNameAndTag"),
+                            new Proof(
+                                    "/api/v1/coSpaces/{id}/accessMethods/{childId}, /api/v1/coSpaces/{id}/coSpaceUsers/{childId}",
+                                    "ApiV1SpacesTest#managesAccessMethodsAndMembers SpaceAccessTest#anAccessMethodHasItsOwnCredentialsAndItsDeletionEndsOnlyItsAdmissions"),
+                            new Proof(
+                                    "/api/v1/turnServers/{id}", "ApiV1Test#externalServersAreOfferedBesideOwnRelays"))),
+            new Row(
+                    "A user unregisters (XEP-0077), or an administrator deletes one (XEP-0133)",
+                    "As `xmpp user del`",
+                    "As there",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "RegisterTest#removingAnAccountIsAnsweredAndEndsAllItsSessions AdminTest#deletesSeveralWithTheirSessions"))),
+            new Row(
+                    "An owner destroys a room, or the last occupant leaves a temporary one",
+                    "The room with its archive",
+                    "Persistent rooms stay when they are empty.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "RoomsTest#emptyRoomIsDeletedUnlessPersistent RoomCleanupTest#anOwnerDestroysARoomThatDoesNotFitIntoOneCommand"))),
+            new Row(
+                    "A moderator retracts a message",
+                    "Its content",
+                    "Others are refused.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "RoomModerationTest#retractionIsBroadcastAndDeletesTheContent RoomModerationTest#onlyModeratorsRetractAndOnlyOccupantMessages"))),
+            new Row(
+                    "Publish-subscribe: `retract`, `purge`, `delete`, or a publication to a full node",
+                    "The named items or node, or the oldest item",
+                    "Only an owner deletes others' items on request.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "PubSubServiceTest#affiliationsDecideWhoPublishesAndRetracts PepTest#keepsItemsInOrderAndEvictsTheOldest"))),
+            new Row(
+                    "A user removes a contact",
+                    "That item, and both subscriptions",
+                    "The contact's own item stays.",
+                    List.of(new Proof("", "PresenceSubscriptionsTest#removingAContactCancelsBothSubscriptions"))),
+            new Row(
+                    "A client confirms offline messages, or reads them in its archive",
+                    "Their offline copies",
+                    "A copy stays if the archive lacks it.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "OfflineOverflowTest#aClientThatVanishesWithoutConfirmingGetsThemAgain AccountArchiveTest#offlineCopiesOfMessagesThatHaveLeftTheArchiveAreDelivered"))));
 
-    static final List<Row> TASKS = List.of(new Row("The store", "Messages beyond the retention (none by default), and the oldest ones of an archive above 1 GiB", "A full store refuses additions.", List.of(new Proof("", "StoreLimitsTest#retentionDeletesOldRecordsOnAllNodes StoreLimitsTest#aFullStoreRefusesAdditionsAndDeletesNothing"))),
-new Row("Uploads", "Files beyond the retention of messages or their own, and content without a record", "Another cluster's objects in a bucket stay.", List.of(new Proof("", "UploadReplicationTest#filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn UploadReplicationTest#orphansAreRemovedOnlyAfterTheGracePeriod UploadReplicationTest#theBucketKeepsTheObjectsOfAnotherCluster"))),
-new Row("Expiry", "Guests, device passwords and links at their ends; records of calls after 30 days", "An unconfirmed jump of the clock deletes nothing.", List.of(new Proof("", "ExpiringAccountsTest#deletesOnlyTheExpiredGuestsData DevicePasswordsTest#anExpiredPasswordIsRefusedAndDeleted CallHistoryTest#recordsAreDeletedAfterTheRetention ClockIT#aJumpDeletesNothingUntilItIsConfirmed"))),
-new Row("Rooms", "Rooms of anonymous users, and under memory pressure the history that is sent on joining", "Accounts' persistent rooms and their archives stay.", List.of(new Proof("", "RoomCleanupTest#persistentRoomsOfAnonymousVisitorsAreRemovedAndThoseOfAccountsAreKept"))),
-new Row("Limits on push registrations and spam reports", "A registration that its service keeps rejecting; a reporter's oldest reports", "An outage removes no registration.", List.of(new Proof("", "PushNotificationsTest#aRegistrationIsRemovedAfterSixteenRejectionsButNotForAnOutage SpamReportStoreTest#aFloodDisplacesOnlyTheReportsOfThoseWhoHaveTheMost"))),
-new Row("Scheduled backups", "The oldest ones of their own series", "The latest complete one stays.", List.of(new Proof("", "BackupScheduleTest#incompleteBackupsRaiseTheAlarmAndDoNotDisplaceTheCompleteOne BackupScheduleTest#noBackupIsDeletedDuringAnUnfinishedRollback"))),
-new Row("The repair of a store", "A damaged copy once it is replaced, and a former cluster's store after seven days", "The only copy stays until the operator accepts the loss.", List.of(new Proof("", "StoreFailureTest#theOnlyCopyIsKeptUntilTheOperatorAcceptsTheLoss"))));
+    static final List<Row> TASKS = List.of(
+            new Row(
+                    "The store",
+                    "Messages beyond the retention (none by default), and the oldest ones of an archive above 1 GiB",
+                    "A full store refuses additions.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "StoreLimitsTest#retentionDeletesOldRecordsOnAllNodes StoreLimitsTest#aFullStoreRefusesAdditionsAndDeletesNothing"))),
+            new Row(
+                    "Uploads",
+                    "Files beyond the retention of messages or their own, and content without a record",
+                    "Another cluster's objects in a bucket stay.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "UploadReplicationTest#filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn UploadReplicationTest#orphansAreRemovedOnlyAfterTheGracePeriod UploadReplicationTest#theBucketKeepsTheObjectsOfAnotherCluster"))),
+            new Row(
+                    "Expiry",
+                    "Guests, device passwords and links at their ends; records of calls after 30 days",
+                    "An unconfirmed jump of the clock deletes nothing.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "ExpiringAccountsTest#deletesOnlyTheExpiredGuestsData DevicePasswordsTest#anExpiredPasswordIsRefusedAndDeleted CallHistoryTest#recordsAreDeletedAfterTheRetention ClockIT#aJumpDeletesNothingUntilItIsConfirmed"))),
+            new Row(
+                    "Rooms",
+                    "Rooms of anonymous users, and under memory pressure the history that is sent on joining",
+                    "Accounts' persistent rooms and their archives stay.",
+                    List.of(new Proof(
+                            "",
+                            "RoomCleanupTest#persistentRoomsOfAnonymousVisitorsAreRemovedAndThoseOfAccountsAreKept"))),
+            new Row(
+                    "Limits on push registrations and spam reports",
+                    "A registration that its service keeps rejecting; a reporter's oldest reports",
+                    "An outage removes no registration.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "PushNotificationsTest#aRegistrationIsRemovedAfterSixteenRejectionsButNotForAnOutage SpamReportStoreTest#aFloodDisplacesOnlyTheReportsOfThoseWhoHaveTheMost"))),
+            new Row(
+                    "Scheduled backups",
+                    "The oldest ones of their own series",
+                    "The latest complete one stays.",
+                    List.of(
+                            new Proof(
+                                    "",
+                                    "BackupScheduleTest#incompleteBackupsRaiseTheAlarmAndDoNotDisplaceTheCompleteOne BackupScheduleTest#noBackupIsDeletedDuringAnUnfinishedRollback"))),
+            new Row(
+                    "The repair of a store",
+                    "A damaged copy once it is replaced, and a former cluster's store after seven days",
+                    "The only copy stays until the operator accepts the loss.",
+                    List.of(new Proof("", "StoreFailureTest#theOnlyCopyIsKeptUntilTheOperatorAcceptsTheLoss"))));
 
     /** The commands and routes that add something, replace the named value or act on running things, and delete nothing stored. */
     static final String WITHOUT_DELETION = """

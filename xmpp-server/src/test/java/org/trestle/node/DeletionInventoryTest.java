@@ -1,20 +1,21 @@
 package org.trestle.node;
 
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import java.util.ArrayList;
+
+import java.io.IOException;
 import java.nio.file.Files;
-import org.trestle.runtime.console.ConsoleCommand;
-import java.util.Map;
-import java.util.stream.Stream;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.testing.Repository;
-import java.util.regex.Pattern;
-import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /** The {@link DeletionInventory} is complete, its tests exist, and the manual shows it. */
 final class DeletionInventoryTest {
@@ -38,7 +39,10 @@ final class DeletionInventoryTest {
                 List.of(),
                 existing.stream().filter(each -> !listed.contains(each)).toList(),
                 "give each a row and a test in DeletionInventory, or list it there in WITHOUT_DELETION");
-        assertEquals(List.of(), listed.stream().filter(each -> !existing.contains(each)).toList(), "these do not exist");
+        assertEquals(
+                List.of(),
+                listed.stream().filter(each -> !existing.contains(each)).toList(),
+                "these do not exist");
     }
 
     @Test
@@ -56,7 +60,8 @@ final class DeletionInventoryTest {
         assertEquals(List.of(), absent);
     }
 
-    private static boolean exists(String test, List<String> commands, Map<String, List<Path>> files) throws IOException {
+    private static boolean exists(String test, List<String> commands, Map<String, List<Path>> files)
+            throws IOException {
         if (test.equals(DeletionInventory.PROBE)) {
             return commands.stream().allMatch(command -> DeletionScopeTest.PROBES.contains("|" + command));
         }

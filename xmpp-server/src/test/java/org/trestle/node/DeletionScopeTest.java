@@ -1,36 +1,37 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import org.junit.jupiter.api.BeforeAll;
-import java.util.TreeMap;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.trestle.feature.upload.catalog.UploadRecord;
-import java.time.Duration;
+
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableKind;
-import java.util.List;
-import org.junit.jupiter.api.io.TempDir;
-import java.io.IOException;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.TestInstance;
-import java.util.ArrayList;
-import org.trestle.feature.upload.catalog.UploadStore;
-import org.junit.jupiter.params.provider.MethodSource;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import java.util.Map;
-import java.nio.file.Path;
-import java.time.Instant;
-import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.auth.accounts.DeletedAccountTombstones;
-import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.feature.upload.catalog.UploadRecord;
+import org.trestle.feature.upload.catalog.UploadStore;
 
 /** On a real node, a deleting command touches only the rows of what it names, or refuses and names the rest. */
 @Tag("slow")
@@ -109,7 +110,8 @@ final class DeletionScopeTest {
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("probes")
-    void aCommandTouchesOnlyWhatItNames(String preparation, String command, String named, String refusal) throws Exception {
+    void aCommandTouchesOnlyWhatItNames(String preparation, String command, String named, String refusal)
+            throws Exception {
         runAll(preparation);
         Map<String, String> before = content();
         if (!refusal.isEmpty()) {
@@ -143,7 +145,8 @@ final class DeletionScopeTest {
         UploadRecord.Stored content = new UploadRecord.Stored("blob", "", List.of(), false);
         Instant created = Instant.now().minus(Duration.ofDays(10));
         try (UploadStore uploads = new UploadStore(tables)) {
-            uploads.save(new UploadRecord("kept@example.com", "1".repeat(32), "a", "text/plain", 1, created, content, Change.ABSENT))
+            uploads.save(new UploadRecord(
+                            "kept@example.com", "1".repeat(32), "a", "text/plain", 1, created, content, Change.ABSENT))
                     .toCompletableFuture()
                     .join();
         }
@@ -157,13 +160,16 @@ final class DeletionScopeTest {
 
     /** Returns the stored rows and the size of each room's archive, once the cleanup after deletions has ended. */
     private Map<String, String> content() throws Exception {
-        NodeUnderTest.until("the cleanup has ended", () -> tables.rows(DeletedAccountTombstones.TABLE).isEmpty());
+        NodeUnderTest.until(
+                "the cleanup has ended",
+                () -> tables.rows(DeletedAccountTombstones.TABLE).isEmpty());
         Map<String, String> content = new TreeMap<>();
         TablesSnapshot image = tables.image();
         for (String table : image.names()) {
             if (image.catalog().kindOf(table) != TableKind.LIVE_STATE || table.equals("invitations")) {
                 image.rows(table)
-                        .forEachRemaining(row -> content.put(table + " " + row.key(), new String(row.value(), StandardCharsets.ISO_8859_1)));
+                        .forEachRemaining(row -> content.put(
+                                table + " " + row.key(), new String(row.value(), StandardCharsets.ISO_8859_1)));
             }
         }
         for (Row room : tables.rows("rooms")) {

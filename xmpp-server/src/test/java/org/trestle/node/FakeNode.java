@@ -49,7 +49,6 @@ import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
@@ -217,8 +216,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     @Nullable
     String host = "xmpp1.example.com";
 
-    /** The clusters of the nodes that answer a restore. */
-    final Map<String, ClusterIdentity> clustersByHost = new HashMap<>();
+    final FakeFormerMembers formerMembers = new FakeFormerMembers();
 
     /** Additional alarms of this node. */
     final List<Alarm> localAlarms = new ArrayList<>();
@@ -585,7 +583,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         changes,
                         accounts,
                         new DeletedAccountTombstones(tables),
-                        new LiveOriginalGuard(cluster, member -> clustersByHost.get(member.host()))));
+                        new LiveOriginalGuard(cluster, formerMembers)));
         fakes.parts(BackupScheduleCapability.DECLARATION, FakeBackupSchedule.parts(cluster, snapshots, data));
         fakes.parts(StoreCapability.DECLARATION, new StoreCapability.Parts(store, new FakePostgresControl()));
         fakes.parts(FloatingAddressCapability.DECLARATION, floating.monitor);

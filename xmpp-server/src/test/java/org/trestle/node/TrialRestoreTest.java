@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.operations.backup.FormerMemberProbe;
 import org.trestle.operations.backup.TrialIsolation;
 import org.trestle.testing.RefusingPort;
 
@@ -174,6 +176,33 @@ final class TrialRestoreTest {
             }
             spare.run("backup restore live");
             assertContains("ann@example.com", spare.run("xmpp user list"));
+        }
+    }
+
+    @Test
+    void anOriginalWhoseClusterPortIsClosedIsKnownByItsCertificate() throws Exception {
+        Map<String, byte[]> files = new HashMap<>();
+        try (NodeUnderTest live =
+                        new NodeUnderTest(place, "live", files).start().awaitServing();
+                NodeUnderTest spare =
+                        new NodeUnderTest(place, "spare", files).start().awaitServing()) {
+            live.run("xmpp domain example.com");
+            NodeAddress closed = new NodeAddress("127.0.0.1", RefusingPort.shared());
+            NodeAddress open = new NodeAddress("127.0.0.1", live.clientPort);
+            original.status = TestClusterStatuses.alone(
+                    new ClusterStatus.Peer(FakeNode.SELF, "xmpp1", closed, open, true, true, Duration.ZERO));
+            terminal.run(original.commands(), 0, "backup snapshot unrelated");
+            NodeUnderTest.until(
+                    "the client port answers",
+                    () -> new FormerMemberProbe(InstantSource.system()).certificateAt(open, "example.com") != null);
+            for (String name : List.of("tls/self.key", "tls/self.crt")) {
+                Files.copy(live.data.resolve(name), place.resolve("original").resolve(name));
+            }
+            terminal.run(original.commands(), 0, "backup snapshot same");
+
+            assertContains(
+                    "still runs on xmpp1", terminal.run(spare.node().commands(), 1, "backup restore same --force"));
+            terminal.run(spare.node().commands(), 0, "backup restore unrelated --force");
         }
     }
 

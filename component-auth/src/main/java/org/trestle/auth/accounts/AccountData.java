@@ -94,8 +94,10 @@ final class AccountData {
             if (table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
                 for (Row row : tables.rows(table)) {
                     // An owner without a localpart is a gateway. Its uploads stay until they expire.
-                    if (account(row).contains("@") && tables.get(ReplicatedAccountStore.TABLE, account(row)) == null && !PubSubNodeHolders.contains(account(row))) {
- orphans.add(row);
+                    if (account(row).contains("@")
+                            && tables.get(ReplicatedAccountStore.TABLE, account(row)) == null
+                            && !PubSubNodeHolders.contains(account(row))) {
+                        orphans.add(row);
                     }
                 }
             }

@@ -2,8 +2,8 @@ package org.trestle.auth.accounts;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import org.trestle.base.crypto.Digests;
 import java.util.regex.Pattern;
+import org.trestle.base.crypto.Digests;
 
 /**
  * The names under which the shared publish-subscribe nodes of deleted accounts are stored. Such a name looks like an account at the

@@ -38,7 +38,7 @@ final class ExportOmissions {
             Map.entry(".auth", "the cluster's keys"),
             Map.entry("of-account.uploads", "uploaded files"),
             Map.entry("of-account.offline-overflow", "which archived messages wait on disk as offline messages"),
- Map.entry("of-account.push", "push registrations"),
+            Map.entry("of-account.push", "push registrations"),
             Map.entry("of-account.fast-tokens", "FAST tokens"),
             Map.entry("of-account.last-seen", "times of the last login"),
             Map.entry("of-account.ldap-entry", "links to LDAP entries"),

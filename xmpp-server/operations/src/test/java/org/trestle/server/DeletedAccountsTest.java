@@ -1,9 +1,5 @@
 package org.trestle.server;
 
-import org.trestle.server.ReusingKeyDerivation;
-import org.trestle.server.TestCluster;
-import org.trestle.feature.calls.space.SpaceAccessEditor;
-import org.trestle.server.Peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -39,6 +35,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.ClusterTask;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
+import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.muc.RoomFixture;
 import org.trestle.operations.backup.TestBackup;
@@ -206,7 +203,8 @@ final class DeletedAccountsTest extends RoomFixture {
     @Test
     void aSpaceThatADeletedAccountHasCreatedStaysOnlyIfItHasOtherMembers() throws Exception {
         MeetingSpaceStore spaces = new MeetingSpaceStore(tables, new SecureRandom());
-        Map<MeetingSpaceField, String> own = Map.of(MeetingSpaceField.OWNER_JID, KIM, MeetingSpaceField.PERSONAL, "true");
+        Map<MeetingSpaceField, String> own =
+                Map.of(MeetingSpaceField.OWNER_JID, KIM, MeetingSpaceField.PERSONAL, "true");
         await(accounts.add("lee@trestle.test", "a password", false));
         await(spaces.add(own, MeetingSpaceStore.Generate.NOTHING));
         String shared = spaces.list().get(0).id();
@@ -216,7 +214,8 @@ final class DeletedAccountsTest extends RoomFixture {
         await(accounts.del(KIM));
         awaitCleanup();
 
-        assertEquals(List.of(shared), spaces.list().stream().map(space -> space.id()).toList());
+        assertEquals(
+                List.of(shared), spaces.list().stream().map(space -> space.id()).toList());
         assertFalse(spaces.list().get(0).isOwnedBy(KIM));
     }
 

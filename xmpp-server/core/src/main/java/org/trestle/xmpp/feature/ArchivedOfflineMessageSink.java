@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature;
 
-import org.trestle.store.ArchiveRecord;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -9,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.store.ArchiveRecord;
 
 /**
  * Keeps offline copies of archived messages, for clients that do not read the archive. A copy for which there is no

@@ -97,7 +97,7 @@ final class AccountArchiveStore implements AutoCloseable {
         boolean fromClient = sender instanceof UserSession && forwarded == null;
         String recipientId = recipient == null || fromClient ? null : idOfCopy(message);
         Runnable release = null;
- Message overflowing = null;
+        Message overflowing = null;
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
         if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
             String id = recipientId != null
@@ -114,7 +114,8 @@ final class AccountArchiveStore implements AutoCloseable {
                 sender.priority(),
                 recipient != null,
                 author != null,
-                fromClient || author != null, release != null || overflowing != null);
+                fromClient || author != null,
+                release != null || overflowing != null);
         try {
             write(message, notice, author, recipient, recipientId)
                     .sentBy(sender.principal())

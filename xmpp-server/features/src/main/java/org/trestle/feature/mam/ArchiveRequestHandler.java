@@ -100,8 +100,10 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
                             CompletionStage<Void> discarded = catchUp
                                     ? offlineCopies.discardSince(account, Instant.ofEpochMilli(query.start()))
                                     : CompletableFuture.completedFuture(null);
-                            return discarded.thenCompose(done -> offlineCopies.discardPage(account, page))
- .thenApply(done -> ArchiveResults.of(request.iq(), parsed, page, ArchiveRequestHandler::decode));
+                            return discarded
+                                    .thenCompose(done -> offlineCopies.discardPage(account, page))
+                                    .thenApply(done -> ArchiveResults.of(
+                                            request.iq(), parsed, page, ArchiveRequestHandler::decode));
                         }))
                 .whenComplete((answered, failed) -> resumeDelivery.run());
     }

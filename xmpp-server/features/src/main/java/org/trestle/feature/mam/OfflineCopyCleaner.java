@@ -42,10 +42,12 @@ final class OfflineCopyCleaner {
     }
 
     /** Deletes the copies of the messages in a page of results. The stage does not fail. */
- CompletionStage<Void> discardPage(BareJid account, ArchivePage page) {
+    CompletionStage<Void> discardPage(BareJid account, ArchivePage page) {
         discard(account, page.records().stream().map(ArchiveRecord::id).collect(Collectors.toSet()));
         ArchivedOfflineMessageSink copies = storedMessages.offlineCopies();
-        return copies == null ? CompletableFuture.completedFuture(null) : copies.discardOverflow(account, page.records());
+        return copies == null
+                ? CompletableFuture.completedFuture(null)
+                : copies.discardOverflow(account, page.records());
     }
 
     /**
@@ -62,7 +64,9 @@ final class OfflineCopyCleaner {
         return archived(ArchiveIdentifier.messagesOf(account.toString()), ids)
                 .exceptionally(unreadable -> List.of())
                 .thenAccept(found -> discard(account, Set.copyOf(found)))
-                .thenCompose(done -> copies == null ? CompletableFuture.completedFuture(null) : copies.discardOverflow(account, since));
+                .thenCompose(done -> copies == null
+                        ? CompletableFuture.completedFuture(null)
+                        : copies.discardOverflow(account, since));
     }
 
     /**

@@ -1,10 +1,9 @@
 package org.trestle.feature.offline;
 
-import java.util.Objects;
-import org.trestle.store.ArchiveRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
@@ -14,6 +13,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.policy.CommitFailureStanzaErrors;
@@ -34,10 +34,11 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     private final FeatureContext context;
     private final OfflineStore store;
     private final OfflineOverflowStore overflow;
- private final OfflineDelivery delivery;
+    private final OfflineDelivery delivery;
 
-    OfflineArchivedMessageStore(FeatureContext context, OfflineStore store, OfflineOverflowStore overflow, OfflineDelivery delivery) {
- this.overflow = overflow;
+    OfflineArchivedMessageStore(
+            FeatureContext context, OfflineStore store, OfflineOverflowStore overflow, OfflineDelivery delivery) {
+        this.overflow = overflow;
         this.context = context;
         this.store = store;
         this.delivery = delivery;
@@ -81,18 +82,17 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     @Override
     public CompletionStage<?> add(BareJid account, Message message) {
         String id = OfflineFeature.stanzaId(message, account);
-        return id == null
-                ? CompletableFuture.completedFuture(null)
-                : add(account, id, copyOf(message), MAX_ATTEMPTS);
+        return id == null ? CompletableFuture.completedFuture(null) : add(account, id, copyOf(message), MAX_ATTEMPTS);
     }
 
     /** Retries a commit that has had no effect. No error reaches the sender, because the message is in the archive. */
     private CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage copy, int attempts) {
-        return commit(account, id, copy).exceptionallyCompose(failed -> attempts == 1
-                        || CommitFailureStanzaErrors.isStateFull(failed)
-                        || !context.services().accounts().exists(account.toString())
-                ? CompletableFuture.failedFuture(failed)
-                : add(account, id, copy, attempts - 1));
+        return commit(account, id, copy)
+                .exceptionallyCompose(failed -> attempts == 1
+                                || CommitFailureStanzaErrors.isStateFull(failed)
+                                || !context.services().accounts().exists(account.toString())
+                        ? CompletableFuture.failedFuture(failed)
+                        : add(account, id, copy, attempts - 1));
     }
 
     private CompletionStage<Tables.Outcome> commit(BareJid account, String id, OfflineMessage copy) {
@@ -102,9 +102,10 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
                         : store.add(account, id, copy, null);
         return added == null
                 ? commitOverflow(account.toString(), id, copy)
-                : added.exceptionallyCompose(failed -> overflow.isEnabled() && CommitFailureStanzaErrors.isStateFull(failed)
-                        ? commitOverflow(account.toString(), id, copy)
-                        : CompletableFuture.failedFuture(failed));
+                : added.exceptionallyCompose(
+                        failed -> overflow.isEnabled() && CommitFailureStanzaErrors.isStateFull(failed)
+                                ? commitOverflow(account.toString(), id, copy)
+                                : CompletableFuture.failedFuture(failed));
     }
 
     private CompletionStage<Tables.Outcome> commitOverflow(String account, String id, OfflineMessage copy) {

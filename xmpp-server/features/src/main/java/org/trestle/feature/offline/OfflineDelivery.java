@@ -1,9 +1,5 @@
 package org.trestle.feature.offline;
 
-import org.trestle.feature.muc.maintenance.OperatorRoomAdministration.Page;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import org.trestle.store.ArchiveRecord;
 import io.micrometer.core.instrument.Counter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -13,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +27,7 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
+import org.trestle.store.ArchiveRecord;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -147,7 +146,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final RouteHooks route;
     private final MessageStorageHooks storedMessages;
     private final OfflineStore store;
- private final OfflineOverflowStore overflow;
+    private final OfflineOverflowStore overflow;
     private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
 
     /** The number of pauses in effect for each account; see {@link #pauseAccount}. */
@@ -166,7 +165,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
     private final Counter delivered;
 
     OfflineDelivery(FeatureContext context, OfflineStore store, OfflineOverflowStore overflow) {
- this.overflow = overflow;
+        this.overflow = overflow;
         this.tables = context.services().cluster().tables();
         this.directory = context.services().cluster().directory();
         this.endpoints = context.services().endpoints();
@@ -218,7 +217,9 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         recordIfAlone(binding.account());
         behindLog.remove(binding.session());
         SessionDelivery last = deliveries.remove(binding.session());
-        if (last != null && (!last.sent.isEmpty() || last.page != null) && last.session.stream().endedByPeer()) {
+        if (last != null
+                && (!last.sent.isEmpty() || last.page != null)
+                && last.session.stream().endedByPeer()) {
             deleteSent(binding.account(), last).whenComplete((outcome, failed) -> check(binding.account()));
         } else {
             check(binding.account());
@@ -471,7 +472,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
      * the client has confirmed them.
      */
     private void proceed(ClientSession session, String account, SessionDelivery now) {
-        boolean all = !awaitsPage(account, now) && now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
+        boolean all = !awaitsPage(account, now)
+                && now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
         if (!all && session.stream().writable()) {
             send(session, account, now, ALL_VERSIONS);
             return;
@@ -482,8 +484,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
         }
         if (all && now.pingId.isEmpty() && timers.nanos() - now.since >= PING_AFTER.toNanos()) {
             ping(session, now);
- }
- later(session, account, now, all ? pause(session, now) : BACKPRESSURE_DELAY);
+        }
+        later(session, account, now, all ? pause(session, now) : BACKPRESSURE_DELAY);
     }
 
     /**
@@ -543,7 +545,7 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
 
     /** Deletes the offline messages whose receipt the client has confirmed. */
     private void remove(ClientSession session, String account, SessionDelivery now) {
-        
+
         now.pingId = "";
         now.busy = true;
         deleteSent(account, now)
@@ -551,8 +553,8 @@ final class OfflineDelivery implements ClusterSessionDirectory.Listener {
                     now.busy = false;
                     if (failed == null && !session.isClosed() && canReceive(account, session.id())) {
                         now.sent = Set.of();
- now.page = null;
- send(session, account, now, ALL_VERSIONS);
+                        now.page = null;
+                        send(session, account, now, ALL_VERSIONS);
                     } else {
                         deliveries.remove(session.id());
                     }

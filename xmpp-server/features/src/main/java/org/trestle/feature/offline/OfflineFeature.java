@@ -86,7 +86,7 @@ public final class OfflineFeature implements Feature {
                 account -> isLoggingIn(services, account),
                 registry);
         OfflineOverflowStore overflow = new OfflineOverflowStore(services.cluster(), services.store());
- OfflineDelivery delivery = new OfflineDelivery(context, store, overflow);
+        OfflineDelivery delivery = new OfflineDelivery(context, store, overflow);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable(
                 (message, account, sender, origin) -> storeMessage(context, store, message, account, sender, origin));
@@ -102,7 +102,7 @@ public final class OfflineFeature implements Feature {
                 AccessRule.LOCAL.costing(RequestCost.REPLICATED_WRITE),
                 delivery::answered);
         context.untilClosed(store.watch(delivery::check));
- context.untilClosed(overflow.watch(delivery::check));
+        context.untilClosed(overflow.watch(delivery::check));
         context.untilClosed(services.cluster().directory().listen(delivery));
         gauge(context, Gauge.builder("xmpp.offline.bytes", store, OfflineStore::total));
         gauge(context, Gauge.builder("xmpp.offline.messages", store, OfflineStore::messages));

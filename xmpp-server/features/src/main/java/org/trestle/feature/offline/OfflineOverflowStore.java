@@ -1,28 +1,28 @@
 package org.trestle.feature.offline;
 
-import org.trestle.store.ArchivePage;
-import org.trestle.cluster.api.Change;
-import java.util.function.Consumer;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import org.trestle.cluster.api.Tables;
-import org.trestle.base.budget.Principal;
-import java.util.stream.Collectors;
-import org.trestle.store.Store;
-import org.trestle.store.ArchiveIdentifier;
-import org.trestle.store.ArchiveEntry;
-import org.trestle.cluster.api.Row;
-import org.trestle.store.StoreWrite;
-import java.util.List;
-import org.trestle.auth.accounts.Accounts;
 import java.time.Instant;
-import org.trestle.store.StoreException;
-import org.trestle.store.ArchiveQuery;
+import java.util.List;
 import java.util.Set;
-import org.trestle.cluster.api.ListenerRegistration;
-import org.trestle.store.ArchiveRecord;
-import org.trestle.store.StoreRequester;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.budget.Principal;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.Store;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreRequester;
+import org.trestle.store.StoreWrite;
 
 /**
  * Keeps the offline copies of archived messages on disk when the {@link OfflineStore} has no room for them. They are in a
@@ -80,7 +80,8 @@ final class OfflineOverflowStore {
 
     /** @throws StoreException if the store is full */
     void addTo(Change.Builder change, String account, String id, OfflineMessage copy) {
-        ArchiveEntry entry = new ArchiveEntry(archive(account), String.valueOf(copy.message().from()));
+        ArchiveEntry entry =
+                new ArchiveEntry(archive(account), String.valueOf(copy.message().from()));
         store.write().importRecord(entry, id, Long.MAX_VALUE, copy.encode()).addTo(change);
         change.put(MARKERS, account, new byte[0]);
     }
@@ -105,8 +106,9 @@ final class OfflineOverflowStore {
     CompletionStage<?> remove(String account, Page page) {
         CompletionStage<?> removed = remove(account, page.records());
         return page.isLast()
-                ? removed.thenCompose(done -> tables.commit(
-                        Change.of().delete(MARKERS, account, page.markerVersion()).build()))
+                ? removed.thenCompose(done -> tables.commit(Change.of()
+                        .delete(MARKERS, account, page.markerVersion())
+                        .build()))
                 : removed;
     }
 
@@ -125,7 +127,9 @@ final class OfflineOverflowStore {
         return read(ArchiveQuery.of(archive(account)).start(read.get(0).time()).max(ArchiveQuery.MAX_RECORDS))
                 .thenCompose(page -> remove(
                         account,
-                        page.records().stream().filter(each -> ids.contains(each.id())).toList()));
+                        page.records().stream()
+                                .filter(each -> ids.contains(each.id()))
+                                .toList()));
     }
 
     /**

@@ -48,7 +48,7 @@ public final class XmppFeatureCatalog {
             .table("of-account.blocking", CONFIGURATION)
             .table("of-account.last-seen", DURABLE_STATE)
             .table("of-account.offline", DURABLE_STATE)
- .table("of-account.offline-overflow", DURABLE_STATE)
+            .table("of-account.offline-overflow", DURABLE_STATE)
             .liveTable(
                     "of-account.offline-taker",
                     "It names the session that is receiving offline messages. The messages are saved.")

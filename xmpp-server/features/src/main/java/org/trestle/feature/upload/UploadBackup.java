@@ -19,7 +19,6 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
-import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;

@@ -1,6 +1,5 @@
 package org.trestle.feature.upload;
 
-import org.trestle.store.replica.StoreLimits;
 import java.net.URL;
 import java.time.Duration;
 import java.time.Instant;
@@ -8,7 +7,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -32,7 +30,6 @@ import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
-import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -42,6 +39,7 @@ import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.store.replica.StoreLimits;
 
 /** The {@code xmpp upload} commands. This class also starts and stops the upload service with the node. */
 public final class UploadCommands implements Subsystem {
@@ -56,6 +54,7 @@ public final class UploadCommands implements Subsystem {
 
     /** The value of {@code --days} with which files follow the retention of messages. */
     static final String DEFAULT_DAYS = "default";
+
     private static final Pattern URL = Pattern.compile(
             "https://([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\\[[0-9a-f:.]{2,45}])(:(?<port>[1-9]\\d{0,4}))?");
 
@@ -95,8 +94,11 @@ public final class UploadCommands implements Subsystem {
                     "retentionDays",
                     OutputSchema.NUMBER,
                     status -> status.policy().retention().toDays())
-            .with("followsMessages", OutputSchema.FLAG, status -> status.policy().followsMessages())
- .with("usedBytes", OutputSchema.NUMBER, status -> status.used().bytes())
+            .with(
+                    "followsMessages",
+                    OutputSchema.FLAG,
+                    status -> status.policy().followsMessages())
+            .with("usedBytes", OutputSchema.NUMBER, status -> status.used().bytes())
             .with("filesOnDisks", OutputSchema.NUMBER, Status::onDisks)
             .with("filesInS3", OutputSchema.NUMBER, Status::inS3)
             .with("underReplicatedFiles", OutputSchema.NUMBER, Status::underReplicated)
@@ -132,7 +134,8 @@ public final class UploadCommands implements Subsystem {
                     .with("expires", OutputSchema.TEXT, Listed::expires)
                     .with("url", OutputSchema.TEXT, Listed::url),
             file -> file.upload().account() + "  "
-                    + ByteSizeFormat.format(file.upload().size()) + (file.isKept() ? "" : "  until " + file.expires()) + "  " + file.url(),
+                    + ByteSizeFormat.format(file.upload().size()) + (file.isKept() ? "" : "  until " + file.expires())
+                    + "  " + file.url(),
             "no uploaded files");
 
     private final UploadService uploads;
@@ -202,7 +205,8 @@ public final class UploadCommands implements Subsystem {
 
     private static String describe(UploadPolicy policy) {
         return ByteSizeFormat.format(policy.fileBytes()) + " per file, " + ByteSizeFormat.format(policy.accountBytes())
-                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept " + describeRetention(policy);
+                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept "
+                + describeRetention(policy);
     }
 
     private static String describeRetention(UploadPolicy policy) {
@@ -259,19 +263,21 @@ public final class UploadCommands implements Subsystem {
     Confirmation limits(ConsoleRequest request) throws ConsoleException {
         UploadPolicy old = uploads.settings.policy();
         String days = request.option("--days");
- boolean follows = days == null ? old.followsMessages() : days.equals(DEFAULT_DAYS);
+        boolean follows = days == null ? old.followsMessages() : days.equals(DEFAULT_DAYS);
         UploadPolicy policy = new UploadPolicy(
-                old.enabled(),
-                old.url(),
-                size(request, "--file", old.fileBytes(), MAX_FILE_BYTES),
-                size(request, "--account", old.accountBytes(), MAX_QUOTA_BYTES),
-                size(request, "--total", old.totalBytes(), MAX_QUOTA_BYTES),
-                days == null || follows
-                        ? old.retention()
-                        : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)), follows)
+                        old.enabled(),
+                        old.url(),
+                        size(request, "--file", old.fileBytes(), MAX_FILE_BYTES),
+                        size(request, "--account", old.accountBytes(), MAX_QUOTA_BYTES),
+                        size(request, "--total", old.totalBytes(), MAX_QUOTA_BYTES),
+                        days == null || follows
+                                ? old.retention()
+                                : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)),
+                        follows)
                 .under(StoreLimits.of(uploads.cluster.tables()));
         if (policy.retention().compareTo(old.retention()) < 0) {
-            DataLossGuard.check(uploads.cluster, request, () -> uploads.settings.lossUnder(policy, uploads.clock.get()));
+            DataLossGuard.check(
+                    uploads.cluster, request, () -> uploads.settings.lossUnder(policy, uploads.clock.get()));
         }
         if (!policy.equals(old)) {
             save(policy);
@@ -314,7 +320,10 @@ public final class UploadCommands implements Subsystem {
                 .skip(PageOptions.offset(request))
                 .limit(PageOptions.limit(request, 100, 10_000))
                 .map(upload -> new Listed(
-                        upload, origin + upload.path(), upload.expiry(policy).truncatedTo(ChronoUnit.SECONDS), !policy.expires()))
+                        upload,
+                        origin + upload.path(),
+                        upload.expiry(policy).truncatedTo(ChronoUnit.SECONDS),
+                        !policy.expires()))
                 .toList();
     }
 

@@ -44,7 +44,9 @@ final class UploadSections {
                 .field(
                         "days",
                         number(1, UploadCommands.MAX_RETENTION_DAYS).unsetBy(UploadCommands.DEFAULT_DAYS),
- policy -> policy.followsMessages() ? null : policy.retention().toDays())
+                        policy -> policy.followsMessages()
+                                ? null
+                                : policy.retention().toDays())
                 .change("xmpp upload limits")
                 .change("xmpp upload url <url>")
                 .toggle("enabled", "xmpp upload enable", "xmpp upload disable");

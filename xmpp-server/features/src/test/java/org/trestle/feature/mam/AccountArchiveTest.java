@@ -300,9 +300,9 @@ final class AccountArchiveTest extends ArchiveFixture {
                 await(cluster.node(2).internals().features().storedMessages().startArchiveSync(BareJid.of(BOB)));
         assertNotNull(metadata.child("end", MAM));
         assertEquals(0, cluster.node(2).tables.size(OFFLINE));
- assertEquals(0, cluster.node(2).tables.size(OFFLINE + "-overflow"));
+        assertEquals(0, cluster.node(2).tables.size(OFFLINE + "-overflow"));
 
- List<Stanza> first = archive(cluster.node(2).client("bob", "b"), page("<max>1000</max>"));
+        List<Stanza> first = archive(cluster.node(2).client("bob", "b"), page("<max>1000</max>"));
         assertEquals(250, bodies(first).size());
         assertHas("<count>260</count>", last(first));
         assertLacks("complete", last(first));

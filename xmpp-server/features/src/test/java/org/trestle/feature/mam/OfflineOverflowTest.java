@@ -1,18 +1,19 @@
 package org.trestle.feature.mam;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.trestle.feature.muc.RoomFixture.assertHas;
 import static org.trestle.feature.muc.RoomFixture.page;
 import static org.trestle.feature.muc.RoomFixture.reads;
 import static org.trestle.server.TestCluster.await;
-import org.trestle.server.Peer;
+
 import org.junit.jupiter.api.Tag;
-import org.trestle.store.ArchiveQuery;
 import org.junit.jupiter.api.Test;
-import org.trestle.store.ArchiveIdentifier;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.Iq;
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import org.trestle.protocol.stanza.Stanza;
+import org.trestle.server.Peer;
+import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchiveQuery;
 
 /** Archived messages beyond the offline quota reach a client that does not read its archive. */
 final class OfflineOverflowTest extends ArchiveFixture {
@@ -39,7 +40,10 @@ final class OfflineOverflowTest extends ArchiveFixture {
 
     private long waitingOnDisk() throws Exception {
         cluster.settle();
-        return await(cluster.node(0).store.query(ArchiveQuery.of(new ArchiveIdentifier(BOB, "offline")).build()))
+        return await(cluster.node(0)
+                        .store
+                        .query(ArchiveQuery.of(new ArchiveIdentifier(BOB, "offline"))
+                                .build()))
                 .total();
     }
 
@@ -113,7 +117,11 @@ final class OfflineOverflowTest extends ArchiveFixture {
     @Test
     void copiesThatTheArchiveHasLostSurviveACatchUp() throws Exception {
         sendWhileOffline(QUOTA + 2);
-        await(cluster.node(0).store.write().trim(ArchiveIdentifier.messagesOf(BOB), Long.MAX_VALUE).commit());
+        await(cluster.node(0)
+                .store
+                .write()
+                .trim(ArchiveIdentifier.messagesOf(BOB), Long.MAX_VALUE)
+                .commit());
         Peer again = login();
 
         assertEquals(".", found(again, ""));

@@ -1,7 +1,5 @@
 package org.trestle.feature.pubsub;
 
-import org.trestle.protocol.jid.BareJid;
-import java.util.concurrent.CompletionStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,11 +12,13 @@ import static org.trestle.protocol.stanza.Iq.Type.GET;
 import static org.trestle.protocol.stanza.Iq.Type.SET;
 
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.pubsub.model.PubSubLimits;
+import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.server.TestCluster;
 
@@ -151,9 +151,14 @@ final class PubSubServiceTest extends PubSubFixture {
     private void deleteAccount(BareJid account) throws Exception {
         TestCluster.Node node = cluster.node(0);
         await(node.accounts.del(account.toString()));
-        try (TombstoneCleanupTask first = new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
+        try (TombstoneCleanupTask first =
+                        new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
                 TombstoneCleanupTask second = new TombstoneCleanupTask(
-                        cluster.node(1), cluster.node(1).store, cluster.timers, Runnable::run, cluster.node(1).registry)) {
+                        cluster.node(1),
+                        cluster.node(1).store,
+                        cluster.timers,
+                        Runnable::run,
+                        cluster.node(1).registry)) {
             CompletionStage<Void> concurrent = second.names().prepare(List.of(account.toString()));
             await(first.names().prepare(List.of(account.toString())));
             await(concurrent);
@@ -173,7 +178,8 @@ final class PubSubServiceTest extends PubSubFixture {
         deleteAccount(ALICE);
 
         for (String id : List.of("1", "2", "3", "4")) {
-            assertContains("<item id='" + id, bob.get(SERVICE, pubsub("<items node='news'><item id='" + id + "'/></items>")));
+            assertContains(
+                    "<item id='" + id, bob.get(SERVICE, pubsub("<items node='news'><item id='" + id + "'/></items>")));
         }
         assertContains("node='news'", bob.get(SERVICE, pubsub("<affiliations/>")));
         assertEquals(1, bob.get(SERVICE, owner("<affiliations node='news'/>")).split("jid=", -1).length - 1);

@@ -1,6 +1,5 @@
 package org.trestle.feature.spam;
 
-import org.trestle.runtime.console.DataLoss;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,6 +28,7 @@ import org.trestle.feature.pubsub.PubSubFixture;
 import org.trestle.feature.support.TestConsole;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.DataLoss;
 import org.trestle.server.RoomClients;
 import org.trestle.server.ServerInternals;
 import org.trestle.server.StoredAdministrators;
@@ -101,7 +101,10 @@ final class PublicServiceTest {
         commands.addAll(CommandDefinition.bind(
                 RoomModerationCommands.definitions(),
                 new RoomModerationCommands(
-                        node, node.accounts, owner -> DataLoss.NONE, () -> site.servers.get(0).feature(MucFeature.class).operatorActions())));
+                        node,
+                        node.accounts,
+                        owner -> DataLoss.NONE,
+                        () -> site.servers.get(0).feature(MucFeature.class).operatorActions())));
     }
 
     @AfterEach

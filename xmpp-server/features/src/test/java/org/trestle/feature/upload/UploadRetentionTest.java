@@ -1,18 +1,19 @@
 package org.trestle.feature.upload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import org.junit.jupiter.api.Test;
-import org.trestle.feature.upload.catalog.UploadSettingsStore;
-import org.trestle.base.io.VersionedEncoding;
-import java.time.Duration;
-import java.util.List;
-import org.trestle.cluster.sim.LocalTables;
-import java.time.Instant;
-import org.trestle.feature.upload.catalog.UploadRecord;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.trestle.cluster.api.Change;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.upload.catalog.UploadRecord;
+import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
 
 /** An upgrade shortens the life of no file, and a change of the messages' retention counts the files that it ends. */
@@ -42,11 +43,17 @@ final class UploadRetentionTest {
     void aShorterRetentionOfMessagesCountsTheFilesThatItWouldDelete() {
         UploadRecord.Stored content = new UploadRecord.Stored("blob", "", List.of(), false);
         try (UploadStore store = new UploadStore(tables)) {
-            store.save(new UploadRecord("ann@example.com", "1", "a", "text/plain", 1, Instant.EPOCH, content, Change.ABSENT));
+            store.save(new UploadRecord(
+                    "ann@example.com", "1", "a", "text/plain", 1, Instant.EPOCH, content, Change.ABSENT));
         }
         Instant now = Instant.EPOCH.plus(Duration.ofDays(50));
 
-        assertEquals(1, settings.lossUnder(settings.policyAfter(limitsOfAnEarlierRelease(40)), now).parts().size());
-        assertTrue(settings.lossUnder(settings.policyAfter(limitsOfAnEarlierRelease(60)), now).isEmpty());
+        assertEquals(
+                1,
+                settings.lossUnder(settings.policyAfter(limitsOfAnEarlierRelease(40)), now)
+                        .parts()
+                        .size());
+        assertTrue(settings.lossUnder(settings.policyAfter(limitsOfAnEarlierRelease(60)), now)
+                .isEmpty());
     }
 }

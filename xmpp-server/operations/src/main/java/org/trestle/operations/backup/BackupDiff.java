@@ -1,6 +1,5 @@
 package org.trestle.operations.backup;
 
-import org.trestle.auth.accounts.PubSubNodeHolders;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -12,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.auth.accounts.PubSubNodeHolders;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -175,7 +175,9 @@ final class BackupDiff {
         // An owner without a localpart is a gateway. Its deleted uploads stay deleted, like those of an existing
         // account, and so does a node without a creator. A pool that returns gets its addresses back.
         if (!isPreserved(saved.table())
-                || (owner.contains("@") && now.get(BackupTables.ACCOUNTS, owner) == null && !PubSubNodeHolders.contains(owner))
+                || (owner.contains("@")
+                        && now.get(BackupTables.ACCOUNTS, owner) == null
+                        && !PubSubNodeHolders.contains(owner))
                 || (PoolBackup.isAddressTable(saved.table()) && !PoolBackup.belongsToPool(now, saved))) {
             put(saved);
         }

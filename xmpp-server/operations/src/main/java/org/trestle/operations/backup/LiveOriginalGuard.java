@@ -1,11 +1,12 @@
 package org.trestle.operations.backup;
 
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.budget.BoundedExecutors;
@@ -23,15 +24,24 @@ import org.trestle.runtime.shell.ConsoleException;
  *
  * <p>A backup does not name its cluster, and new nodes often have the old addresses. A node at a member's address therefore
  * counts if its cluster is older than the backup, and is not the cluster that is being restored.
- *
- * @param probe returns the cluster of the node at an address, or null if none answers; it blocks
+ * Firewalls usually open the cluster port only to members, so a member whose cluster port is silent also counts if its client
+ * port presents its saved certificate.
  */
-public record LiveOriginalGuard(Cluster cluster, Function<NodeAddress, @Nullable ClusterIdentity> probe) {
+public record LiveOriginalGuard(Cluster cluster, Probe probe) {
+    /** Asks the former members. Its methods block, and return null if no node answers. */
+    public interface Probe {
+        @Nullable
+        ClusterIdentity clusterAt(NodeAddress clusterPort);
+
+        @Nullable
+        X509Certificate certificateAt(NodeAddress clientPort, String domain);
+    }
+
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     /** Asks all members at once. Blocks. */
-    void check(ConsoleRequest request, BackupManifest backup) throws ConsoleException {
-        List<BackupManifest.Member> members = backup.members();
+    void check(ConsoleRequest request, BackupSummary backup) throws ConsoleException {
+        List<BackupManifest.Member> members = backup.contents().members();
         ExecutorService probes = BoundedExecutors.create("restore-probe", members.size(), members.size());
         List<String> running = new ArrayList<>();
         try {
@@ -55,14 +65,29 @@ public record LiveOriginalGuard(Cluster cluster, Function<NodeAddress, @Nullable
                             + RestoreProcedure.TRIAL
                             + "; to replace that cluster, stop its nodes first. Nothing was changed");
         }
-        request.progress("no former member answers on its cluster port");
+        request.progress("no former member answers at its address");
     }
 
-    private boolean isRunning(BackupManifest.Member member, BackupManifest backup) {
-        ClusterIdentity found = probe.apply(NodeAddress.parse(member.cluster(), ClusterSettings.PORT));
+    private boolean presentsSavedCertificate(BackupManifest.Member member, List<String> domains) {
+        Map<String, byte[]> files = member.files();
+        NodeAddress port = NodeAddress.parse(member.client(), 1);
+        if (files == null
+                || domains.isEmpty()
+                || cluster.status().peers().stream()
+                        .anyMatch(own -> own.client().equals(port))) {
+            return false;
+        }
+        X509Certificate presented = probe.certificateAt(port, domains.get(0));
+        return presented != null && NodeSettingsAndKeyFiles.hasCertificate(files, presented);
+    }
+
+    private boolean isRunning(BackupManifest.Member member, BackupSummary backup) {
+        ClusterIdentity found = probe.clusterAt(NodeAddress.parse(member.cluster(), ClusterSettings.PORT));
+        if (found == null) {
+            return presentsSavedCertificate(member, backup.domains());
+        }
         ClusterIdentity own = cluster.status().identity();
-        return found != null
-                && !found.created().isAfter(backup.createdAt())
+        return !found.created().isAfter(backup.contents().createdAt())
                 && (own == null || !own.id().equals(found.id()));
     }
 }

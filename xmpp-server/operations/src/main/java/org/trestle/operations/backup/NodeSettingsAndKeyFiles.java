@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.io.DurableFiles;
@@ -143,6 +145,21 @@ public final class NodeSettingsAndKeyFiles {
 
     private static void add(Map<String, byte[]> files, Source source, Role role, PkiFile file) {
         files.put(source.name(role, file.name()), file.bytes());
+    }
+
+    /** Returns whether a member with these files has presented this certificate. */
+    static boolean hasCertificate(Map<String, byte[]> files, X509Certificate certificate) {
+        return Stream.of(Source.values())
+                .flatMap(source -> of(files, source).stream())
+                .anyMatch(file -> contains(file, certificate));
+    }
+
+    private static boolean contains(PkiFile file, X509Certificate certificate) {
+        try {
+            return file.readable().contains(certificate);
+        } catch (PkiException noCertificates) {
+            return false;
+        }
     }
 
     /** Restores this node's self-signed key and certificate. */

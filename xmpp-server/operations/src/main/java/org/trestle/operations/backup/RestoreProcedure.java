@@ -97,7 +97,7 @@ final class RestoreProcedure {
             return restoreFurtherNode(request, file, restorer, former);
         }
         if (reached == null) {
-            requireOriginalStopped(request, contents);
+            requireOriginalStopped(request, file);
         }
         // With --force, a node that has not formed its cluster yet discards its progress and starts again.
         return restoreFirstNode(request, file, isForced(request) && !clustered ? null : reached, restorer, former);
@@ -113,7 +113,7 @@ final class RestoreProcedure {
         boolean formsCluster = cluster.status().awaitsCluster();
         if (formsCluster) {
             requireUnused();
-            requireOriginalStopped(request, contents);
+            requireOriginalStopped(request, file);
             Await.membership(membership.initialize(request::progress));
         }
         awaitServing();
@@ -122,7 +122,7 @@ final class RestoreProcedure {
         if (begun == null || !begun.backup().equals(contents.id())) {
             requireUnused();
             if (!formsCluster) {
-                requireOriginalStopped(request, contents);
+                requireOriginalStopped(request, file);
             }
             return restoreFirstNode(request, file, null, restorer, former);
         }
@@ -148,9 +148,9 @@ final class RestoreProcedure {
     }
 
     /** A trial contacts nothing, and {@link #checkTrial} keeps its node from being restored for real. */
-    private void requireOriginalStopped(ConsoleRequest request, BackupManifest contents) throws ConsoleException {
+    private void requireOriginalStopped(ConsoleRequest request, BackupFile file) throws ConsoleException {
         if (!request.has(TRIAL) && !progress.isTrial()) {
-            original.check(request, contents);
+            original.check(request, file.summary());
         }
     }
 

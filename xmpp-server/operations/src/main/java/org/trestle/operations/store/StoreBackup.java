@@ -270,7 +270,9 @@ public final class StoreBackup implements BackupSection {
                         limits.retentionDays(),
                         limits.archiveBytes(),
                         limits.keyedBytes(),
-                        raised, limits.reserveBytes(), limits.fileRetentionDays())
+                        raised,
+                        limits.reserveBytes(),
+                        limits.fileRetentionDays())
                 .save(cluster.tables()));
         return List.of("the restored store takes " + ByteSizeFormat.format(used)
                 + ", so its total limit was raised from " + ByteSizeFormat.format(limits.totalBytes()) + " to "

@@ -1,8 +1,7 @@
 package org.trestle.operations.store;
 
-import java.time.Instant;
-import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -10,6 +9,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
@@ -148,12 +148,13 @@ public final class StoreCommands implements Subsystem {
         ReadBarrier.await(cluster, request);
         StoreLimits old = StoreLimits.of(cluster.tables());
         int retentionDays = retention(request, old.retentionDays());
- StoreLimits limits = new StoreLimits(retentionDays,
+        StoreLimits limits = new StoreLimits(
+                retentionDays,
                 size(request, "--archive", old.archiveBytes()),
                 size(request, "--profile", old.keyedBytes()),
                 OFF.equals(request.option("--total")) ? 0 : size(request, "--total", old.totalBytes()),
                 size(request, "--reserve", old.reserveBytes()),
- request.option("--retention") == null ? old.fileRetentionDays() : retentionDays);
+                request.option("--retention") == null ? old.fileRetentionDays() : retentionDays);
         if (limits.equals(old)) {
             return limits;
         }
@@ -162,8 +163,11 @@ public final class StoreCommands implements Subsystem {
         boolean losesMessages = shorter || limits.archiveBytes() < old.archiveBytes();
         if (losesMessages || limits.fileRetentionDays() != old.fileRetentionDays()) {
             UploadSettingsStore files = new UploadSettingsStore(cluster.tables());
-            DataLossGuard.check(cluster, request, () -> (losesMessages ? lossUnder(store, limits) : DataLoss.NONE)
-                    .and(files.lossUnder(files.policy().under(limits), Instant.ofEpochMilli(store.now()))));
+            DataLossGuard.check(
+                    cluster,
+                    request,
+                    () -> (losesMessages ? lossUnder(store, limits) : DataLoss.NONE)
+                            .and(files.lossUnder(files.policy().under(limits), Instant.ofEpochMilli(store.now()))));
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;

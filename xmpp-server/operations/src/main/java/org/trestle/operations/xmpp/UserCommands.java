@@ -1,9 +1,8 @@
 package org.trestle.operations.xmpp;
 
-import java.util.stream.Stream;
-import org.trestle.feature.upload.catalog.UploadStore;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -16,6 +15,7 @@ import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;

@@ -1,7 +1,5 @@
 package org.trestle.operations.xmpp;
 
-import org.trestle.runtime.console.DataLoss;
-import org.trestle.runtime.console.DataLossGuard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -24,6 +22,8 @@ import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.shell.ConsoleException;
@@ -274,9 +274,11 @@ public final class XmppCommands {
 
     private Confirmation reset(ConsoleRequest request) throws ConsoleException {
         // The command is known for deleting call bridges, but a component takes its users' subscriptions with it.
-        DataLossGuard.confirm(request, new DataLoss(callBridges.gateways().list().stream()
-                .map(gateway -> "the component " + gateway.name())
-                .toList()));
+        DataLossGuard.confirm(
+                request,
+                new DataLoss(callBridges.gateways().list().stream()
+                        .map(gateway -> "the component " + gateway.name())
+                        .toList()));
         boolean disabled =
                 cluster.status().clustered() && new ClusterLeaveProcedure(cluster, membership, xmpp).leave(request);
         for (var bridge : callBridges.list()) {

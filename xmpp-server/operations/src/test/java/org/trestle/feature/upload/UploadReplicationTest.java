@@ -1,8 +1,5 @@
 package org.trestle.feature.upload;
 
-import org.trestle.feature.upload.UploadService;
-import org.trestle.feature.upload.UploadDiagnostics;
-import org.trestle.store.replica.StoreLimits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -44,6 +41,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
+import org.trestle.store.replica.StoreLimits;
 
 /** Tests where the copies of a file are after failures of nodes, disks and the bucket. */
 @Tag("slow")
@@ -389,7 +387,10 @@ final class UploadReplicationTest {
         assertEquals(200, cluster.node(0).get(path).statusCode());
 
         commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "500"), null));
-        new StoreLimits(7, 1, 1, 0, 0).save(service.cluster.tables()).toCompletableFuture().join();
+        new StoreLimits(7, 1, 1, 0, 0)
+                .save(service.cluster.tables())
+                .toCompletableFuture()
+                .join();
         assertEquals(200, cluster.node(0).get(path).statusCode());
         assertRefused(
                 "delete 1 uploaded file (",

@@ -20,7 +20,13 @@ import org.trestle.cluster.api.Tables;
  * @param fileRetentionDays the retention of uploaded files that have none of their own. It is {@code retentionDays}, unless
  *     an earlier release has stored a retention below the 30 days for which it kept files
  */
-public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes, int fileRetentionDays) {
+public record StoreLimits(
+        int retentionDays,
+        long archiveBytes,
+        long keyedBytes,
+        long totalBytes,
+        long reserveBytes,
+        int fileRetentionDays) {
     public static final StoreLimits DEFAULT = new StoreLimits(0, 1L << 30, 16L << 20, 0, 256L << 20);
 
     static final String TABLE = "store-limits";
@@ -29,7 +35,7 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
     private static final long MIN_DAILY_SENDER_BYTES = 16L << 20;
 
     private static final int FORMER_FILE_RETENTION_DAYS = 30;
- private static final String KEY = "limits";
+    private static final String KEY = "limits";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     public StoreLimits {
@@ -61,11 +67,16 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
     }
 
     private static StoreLimits decode(byte[] value) {
-        return FORMAT.read(
-                value, in -> {
- int days = in.readInt();
- return new StoreLimits(days, in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.available() > 0 ? in.readInt() : presumedFileRetention(days));
- });
+        return FORMAT.read(value, in -> {
+            int days = in.readInt();
+            return new StoreLimits(
+                    days,
+                    in.readLong(),
+                    in.readLong(),
+                    in.readLong(),
+                    in.readLong(),
+                    in.available() > 0 ? in.readInt() : presumedFileRetention(days));
+        });
     }
 
     public CompletionStage<Tables.Outcome> save(Tables tables) {

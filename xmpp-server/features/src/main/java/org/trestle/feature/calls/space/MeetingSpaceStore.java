@@ -226,8 +226,10 @@ public final class MeetingSpaceStore {
                     changes.add(update(() -> {
                                 Row row = existing(listed.id());
                                 MeetingSpace space = readable(row);
-                                if (hasDeletedOwner(space, deleted) && space.get(MeetingSpaceField.PERSONAL) != null && space.members().stream().allMatch(deleted)) {
- return deletion(row, Guard.NONE);
+                                if (hasDeletedOwner(space, deleted)
+                                        && space.get(MeetingSpaceField.PERSONAL) != null
+                                        && space.members().stream().allMatch(deleted)) {
+                                    return deletion(row, Guard.NONE);
                                 }
                                 Map<MeetingSpaceField, String> unset = hasDeletedOwner(space, deleted)
                                         ? Map.of(MeetingSpaceField.OWNER_JID, "")

@@ -1,8 +1,5 @@
 package org.trestle.feature.muc.admin;
 
-import org.trestle.feature.muc.maintenance.OperatorRoomAdministration;
-import org.trestle.runtime.console.DataLoss;
-import org.trestle.runtime.console.DataLossGuard;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +16,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.muc.RoomOperatorActions;
+import org.trestle.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.RoomConfig;
 import org.trestle.feature.muc.model.RoomException;
@@ -29,6 +27,8 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.DataLoss;
+import org.trestle.runtime.console.DataLossGuard;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -43,13 +43,17 @@ public final class RoomModerationCommands {
 
     private final Cluster cluster;
     private final Accounts accounts;
- private final DataLossGuard.OwnerEstimator store;
+    private final DataLossGuard.OwnerEstimator store;
     private final ClusterWideSettingsStore settings;
     private final Supplier<@Nullable RoomOperatorActions> rooms;
 
     /** @param rooms supplies null while XMPP is not running on this node */
-    public RoomModerationCommands(Cluster cluster, Accounts accounts, DataLossGuard.OwnerEstimator store, Supplier<@Nullable RoomOperatorActions> rooms) {
- this.store = store;
+    public RoomModerationCommands(
+            Cluster cluster,
+            Accounts accounts,
+            DataLossGuard.OwnerEstimator store,
+            Supplier<@Nullable RoomOperatorActions> rooms) {
+        this.store = store;
         this.accounts = accounts;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.cluster = cluster;
@@ -120,12 +124,14 @@ public final class RoomModerationCommands {
     private void requireNoArchive(BareJid room) throws ConsoleException {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         OperatorRoomAdministration.Details details = new OperatorRoomAdministration(cluster.tables()).describe(room);
-        DataLoss loss = details != null && details.summary().persistent() ? store.storedDataOf(room.toString()) : DataLoss.NONE;
+        DataLoss loss =
+                details != null && details.summary().persistent() ? store.storedDataOf(room.toString()) : DataLoss.NONE;
         if (!loss.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "a temporary room ends with its last occupant, which would permanently delete " + loss.describe()
-                            + ". Nothing was changed; if that is intended, first run \"xmpp store erase " + room + " --force\"");
+                            + ". Nothing was changed; if that is intended, first run \"xmpp store erase " + room
+                            + " --force\"");
         }
     }
 

@@ -48,7 +48,8 @@ public final class RoomsCapability {
                 .commands(RoomCreationCommands::definitions, node -> new RoomCreationCommands(node.cluster()))
                 .commands(
                         RoomModerationCommands::definitions,
-                        (node, parts) -> new RoomModerationCommands(node.cluster(), node.accounts(), parts.storedData(), parts.rooms()))
+                        (node, parts) -> new RoomModerationCommands(
+                                node.cluster(), node.accounts(), parts.storedData(), parts.rooms()))
                 .helpAfter("xmpp reach")
                 .settings(() -> RoomSections.all(affiliations))
                 // The declared kind applies only to the rows of persistent rooms. All rows of a temporary room count

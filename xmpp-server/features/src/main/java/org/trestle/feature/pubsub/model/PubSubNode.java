@@ -1,6 +1,5 @@
 package org.trestle.feature.pubsub.model;
 
-import org.trestle.auth.accounts.PubSubNodeHolders;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.trestle.auth.accounts.PubSubNodeHolders;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError.Condition;
@@ -71,8 +71,8 @@ public record PubSubNode(
     public Map<Jid, PubSubAffiliation> allAffiliations() {
         Map<Jid, PubSubAffiliation> all = new LinkedHashMap<>();
         if (hasCreator()) {
- all.put(creator, PubSubAffiliation.OWNER);
- }
+            all.put(creator, PubSubAffiliation.OWNER);
+        }
         all.putAll(affiliations);
         return all;
     }

@@ -203,8 +203,8 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
         METADATA.forEach(
                 option -> fields.add(Field.result(option.field(), node.config().list(option))));
         if (node.hasCreator()) {
- fields.add(Field.result("pubsub#creator", List.of(node.creator().toString())));
- }
+            fields.add(Field.result("pubsub#creator", List.of(node.creator().toString())));
+        }
         fields.add(Field.result(
                 "pubsub#creation_date",
                 List.of(Instant.ofEpochMilli(node.createdMillis()).toString())));

@@ -1,32 +1,32 @@
 package org.trestle.feature.pubsub.store;
 
-import java.util.TreeSet;
 import java.util.ArrayList;
-import org.trestle.cluster.api.Tables;
-import java.util.stream.Stream;
-import org.trestle.store.KeyValueQueryResult;
-import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Row;
-import java.util.function.Predicate;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import org.trestle.feature.pubsub.model.PubSubNode;
-import org.trestle.store.KeyValueQuery;
-import org.trestle.protocol.jid.Jid;
-import java.util.TreeMap;
-import java.util.Set;
-import org.trestle.cluster.api.Change;
 import java.util.Arrays;
-import org.trestle.store.StoreWrite;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.trestle.auth.accounts.PubSubNodeHolders;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 import org.trestle.feature.pubsub.model.PubSubAffiliation;
+import org.trestle.feature.pubsub.model.PubSubNode;
+import org.trestle.protocol.jid.BareJid;
+import org.trestle.protocol.jid.Jid;
+import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueQueryResult;
 import org.trestle.store.Store;
 import org.trestle.store.StoreOperation;
-import org.trestle.cluster.api.Precondition;
-import org.trestle.protocol.jid.BareJid;
-import java.util.concurrent.Executor;
-import org.trestle.auth.accounts.PubSubNodeHolders;
+import org.trestle.store.StoreWrite;
 
 /**
  * Saves the shared nodes of a pubsub service from the deletion of their creator, in whose records they are stored. A node is
@@ -103,7 +103,13 @@ record SharedNodeKeeper(Tables tables, Store store, PubSubIndexStore index, Exec
                                 page.records().forEach(record -> records.put(record.key(), record.value()));
                                 return page.complete()
                                         ? CompletableFuture.completedFuture(page)
-                                        : read(query.after(page.records().get(page.records().size() - 1).key()), records)
+                                        : read(
+                                                        query.after(page.records()
+                                                                .get(page.records()
+                                                                                .size()
+                                                                        - 1)
+                                                                .key()),
+                                                        records)
                                                 .thenApply(next -> page);
                             },
                             executor);
@@ -112,7 +118,8 @@ record SharedNodeKeeper(Tables tables, Store store, PubSubIndexStore index, Exec
         private CompletionStage<Void> step(
                 int pass, KeyValueQueryResult first, Map<String, byte[]> original, Map<String, byte[]> copy) {
             byte[] value = original.get(nodeKey);
-            PubSubNode node = value == null ? null : PubSubCodec.decodeNode(name, BareJid.of(holder), value, jid -> false);
+            PubSubNode node =
+                    value == null ? null : PubSubCodec.decodeNode(name, BareJid.of(holder), value, jid -> false);
             if (node == null || !isShared(node, original)) {
                 return copy.isEmpty() ? CompletableFuture.completedFuture(null) : deleteCopy(unmoved());
             }
@@ -124,7 +131,12 @@ record SharedNodeKeeper(Tables tables, Store store, PubSubIndexStore index, Exec
             if (corrections.isEmpty()) {
                 Change.Builder change = Change.of();
                 index.move(change, row, node);
-                steps = commit(change, store.write().ifUnchanged(first).delete(creator, nodeKey).deletePrefix(creator, itemPrefix));
+                steps = commit(
+                        change,
+                        store.write()
+                                .ifUnchanged(first)
+                                .delete(creator, nodeKey)
+                                .deletePrefix(creator, itemPrefix));
             }
             return steps.thenComposeAsync(done -> pass(pass + 1), executor);
         }
@@ -155,9 +167,10 @@ record SharedNodeKeeper(Tables tables, Store store, PubSubIndexStore index, Exec
                 }
                 free -= bytes;
                 writes.get(writes.size() - 1)
-                        .add(value == null
-                                ? new StoreOperation.Delete(holder, key, false)
-                                : new StoreOperation.Put(holder, key, value));
+                        .add(
+                                value == null
+                                        ? new StoreOperation.Delete(holder, key, false)
+                                        : new StoreOperation.Put(holder, key, value));
             }
             return writes;
         }

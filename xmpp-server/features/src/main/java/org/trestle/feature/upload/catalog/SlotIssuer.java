@@ -137,8 +137,11 @@ public final class SlotIssuer {
         if (excessBytes > 0 || own.files() + moreFiles > MAX_FILES_PER_ACCOUNT) {
             return refusal(
                     "your upload quota of " + policy.accountBytes() + " bytes or " + MAX_FILES_PER_ACCOUNT
-                            + " files is used up; " + (policy.expires() ? "space is freed as your files expire" : "ask the server's administrator"),
- policy.expires() ? whenFreed(account, excessBytes, policy) : null);
+                            + " files is used up; "
+                            + (policy.expires()
+                                    ? "space is freed as your files expire"
+                                    : "ask the server's administrator"),
+                    policy.expires() ? whenFreed(account, excessBytes, policy) : null);
         }
         if (store.totals().bytes() + moreBytes > policy.totalBytes()) {
             refusals.increment();

@@ -1,8 +1,8 @@
 package org.trestle.feature.upload.catalog;
 
-import org.trestle.store.replica.StoreLimits;
 import java.time.Duration;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.store.replica.StoreLimits;
 
 /**
  * The cluster's rules for uploads.
@@ -14,11 +14,17 @@ import org.trestle.base.io.VersionedEncoding;
  * @param followsMessages whether the retention is that of archived messages; see {@link #under}
  */
 public record UploadPolicy(
-        boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention, boolean followsMessages) {
- /** The longest retention, which stands for an unlimited one. */
- public static final Duration UNLIMITED = Duration.ofDays(36_500);
+        boolean enabled,
+        String url,
+        long fileBytes,
+        long accountBytes,
+        long totalBytes,
+        Duration retention,
+        boolean followsMessages) {
+    /** The longest retention, which stands for an unlimited one. */
+    public static final Duration UNLIMITED = Duration.ofDays(36_500);
 
- /**
+    /**
      * The default policy. Its file size limit is 100 MiB plus 16 bytes, to leave room for the authentication tag of an
      * encrypted file (XEP-0454).
      */
@@ -28,7 +34,8 @@ public record UploadPolicy(
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a policy with a retention of its own. */
-    public UploadPolicy(boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
+    public UploadPolicy(
+            boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
         this(enabled, url, fileBytes, accountBytes, totalBytes, retention, false);
     }
 
@@ -79,6 +86,7 @@ public record UploadPolicy(
                         in.readLong(),
                         in.readLong(),
                         in.readLong(),
-                        Duration.ofSeconds(in.readLong()), in.available() > 0 && in.readBoolean()));
+                        Duration.ofSeconds(in.readLong()),
+                        in.available() > 0 && in.readBoolean()));
     }
 }

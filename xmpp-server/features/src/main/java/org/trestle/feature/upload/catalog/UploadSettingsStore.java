@@ -1,12 +1,10 @@
 package org.trestle.feature.upload.catalog;
 
-import java.time.Instant;
-import org.trestle.runtime.console.DataLoss;
-import org.trestle.store.replica.StoreLimits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,8 +17,10 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.runtime.console.DataLoss;
 import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
+import org.trestle.store.replica.StoreLimits;
 
 /** Stores the upload policy and the S3 bucket settings in the replicated state. Thread-safe. */
 public final class UploadSettingsStore {
@@ -54,7 +54,8 @@ public final class UploadSettingsStore {
             StoreLimits limits = StoreLimits.after(write);
             return limits == null ? null : policy().under(limits);
         }
-        return (write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value())).under(StoreLimits.of(tables));
+        return (write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value()))
+                .under(StoreLimits.of(tables));
     }
 
     /** Returns the files that another policy would delete at once, and that the present one keeps. */
@@ -62,7 +63,8 @@ public final class UploadSettingsStore {
         UploadPolicy present = policy();
         return UploadStore.lossOf(tables.rows(UploadStore.TABLE).stream()
                 .flatMap(row -> Stream.ofNullable(UploadStore.decode(row)))
-                .filter(upload -> upload.expiry(other).isBefore(now) && !upload.expiry(present).isBefore(now)));
+                .filter(upload -> upload.expiry(other).isBefore(now)
+                        && !upload.expiry(present).isBefore(now)));
     }
 
     public CompletionStage<Tables.Outcome> save(UploadPolicy policy) {

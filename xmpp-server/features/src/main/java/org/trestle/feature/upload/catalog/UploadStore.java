@@ -1,9 +1,7 @@
 package org.trestle.feature.upload.catalog;
 
-import java.util.LongSummaryStatistics;
-import org.trestle.runtime.console.DataLoss;
-import org.trestle.runtime.console.ByteSizeFormat;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +16,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.runtime.console.ByteSizeFormat;
+import org.trestle.runtime.console.DataLoss;
 
 /**
  * Stores the {@link UploadRecord}s in a replicated table keyed by account, so that they are deleted with their account.
