@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.cluster.api.Cluster;
@@ -63,19 +64,25 @@ public final class AlarmCollector {
 
     /** Returns all alarms, starting with this node's. It blocks for a few seconds if a node does not respond. */
     public List<ReportedAlarm> now() throws ConsoleException {
-        return now(silent -> {});
+        return request().await(silent -> {});
     }
 
-    /**
-     * Returns the alarms of all nodes, like {@link #now()}. If any nodes did not respond, their names are passed to
-     * {@code onSilent}.
-     */
-    public List<ReportedAlarm> now(Consumer<List<String>> onSilent) throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);
-        if (!replies.unresponsive().isEmpty()) {
-            onSilent.accept(replies.unresponsive());
-        }
-        return merged(replies.rows());
+    /** The alarms that have been requested from all nodes. */
+    public interface Pending {
+        /** Returns them like {@link #now()}. If any nodes did not respond, their names are passed to {@code onSilent}. */
+        List<ReportedAlarm> await(Consumer<List<String>> onSilent) throws ConsoleException;
+    }
+
+    /** Asks all nodes for their alarms, without blocking. */
+    public Pending request() {
+        CompletionStage<ClusterQuery.Replies> asked = query.query(SUBJECT);
+        return onSilent -> {
+            ClusterQuery.Replies replies = Await.done(asked, QUERY_TIMEOUT);
+            if (!replies.unresponsive().isEmpty()) {
+                onSilent.accept(replies.unresponsive());
+            }
+            return merged(replies.rows());
+        };
     }
 
     private List<ReportedAlarm> merged(Map<String, List<List<String>>> rows) {

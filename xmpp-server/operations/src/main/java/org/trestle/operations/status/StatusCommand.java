@@ -2,6 +2,7 @@ package org.trestle.operations.status;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
 import org.trestle.admin.alarm.AlarmTracker;
@@ -22,7 +23,7 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class StatusCommand {
     private final ClusterCommands cluster;
     private final @Nullable BridgeSource bridges;
-    private final ConsoleCommand.Action<List<ReportedAlarm>> alarms;
+    private final Supplier<ConsoleCommand.Action<List<ReportedAlarm>>> alarms;
 
     private record BridgeSource(Cluster cluster, BridgeInstanceCommands commands) {
         /** Returns null if the bridges are unknown. */
@@ -42,7 +43,7 @@ public final class StatusCommand {
     private StatusCommand(
             ClusterCommands cluster,
             @Nullable BridgeSource bridges,
-            ConsoleCommand.Action<List<ReportedAlarm>> alarms) {
+            Supplier<ConsoleCommand.Action<List<ReportedAlarm>>> alarms) {
         this.cluster = cluster;
         this.bridges = bridges;
         this.alarms = alarms;
@@ -53,7 +54,7 @@ public final class StatusCommand {
         return new StatusCommand(
                 hooks.executor(ClusterCommands.class),
                 new BridgeSource(cluster, hooks.executor(BridgeInstanceCommands.class)),
-                hooks.executor(AlarmCommands.class)::list);
+                hooks.executor(AlarmCommands.class)::startListing);
     }
 
     /** Returns the command of a witness, which sees only its own alarms. */
@@ -61,7 +62,7 @@ public final class StatusCommand {
         return new StatusCommand(
                 cluster,
                 null,
-                request -> alarms.active().stream()
+                () -> request -> alarms.active().stream()
                         .map(alarm -> new ReportedAlarm(alarm, ""))
                         .toList());
     }
@@ -78,10 +79,13 @@ public final class StatusCommand {
     }
 
     private StatusOverview overview(ConsoleRequest request) throws ConsoleException, IOException {
+        // A silent node delays both the alarms and the bridges. One after the other, they would exceed the time for
+        // --check.
+        ConsoleCommand.Action<List<ReportedAlarm>> requestedAlarms = alarms.get();
         return new StatusOverview(
                 cluster.status(request),
                 bridges == null,
                 bridges == null ? null : bridges.read(request),
-                alarms.run(request));
+                requestedAlarms.run(request));
     }
 }

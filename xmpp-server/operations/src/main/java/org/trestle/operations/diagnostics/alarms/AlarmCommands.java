@@ -10,6 +10,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.cluster.ClusterCapability;
 import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -70,7 +71,18 @@ public final class AlarmCommands implements Subsystem {
 
     /** Returns the alarms of all nodes, and warns of the nodes that did not answer. */
     public List<ReportedAlarm> list(ConsoleRequest request) throws ConsoleException {
-        return alarms.now(silent ->
+        return await(alarms.request(), request);
+    }
+
+    /** Asks all nodes for their alarms now, and returns the action that completes {@link #list}. */
+    public ConsoleCommand.Action<List<ReportedAlarm>> startListing() {
+        AlarmCollector.Pending pending = alarms.request();
+        return request -> await(pending, request);
+    }
+
+    private static List<ReportedAlarm> await(AlarmCollector.Pending pending, ConsoleRequest request)
+            throws ConsoleException {
+        return pending.await(silent ->
                 request.progress(String.join(", ", silent) + " did not answer: alarms raised there are not shown"));
     }
 
