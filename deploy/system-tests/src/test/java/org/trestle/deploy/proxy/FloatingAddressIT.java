@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -173,9 +174,12 @@ final class FloatingAddressIT {
     @Test
     @Order(4)
     void powerLossOfTheNewHolderResetsTheConnectionsAtBothItsAddresses() throws Exception {
-        List<RawClient> idle = List.of(login(1), login(2), loginWithIpv6(2));
+        List<RawClient> idle = List.of(login(1), login(2));
+        Process overIpv6 = connectWithIpv6(2);
         awaitRecordsCurrent();
-        assertShort(awaitResets(idle, powerOff(2)));
+        long begun = powerOff(2);
+        assertShort(awaitResets(idle, begun));
+        awaitReset(overIpv6, begun);
         powerOn(2);
         awaitHolders(1, 3, 3);
     }
@@ -244,11 +248,13 @@ final class FloatingAddressIT {
     @Order(8)
     void restartOfKeepalivedResetsIdleConnectionsAndEndsTheirSessions() throws Exception {
         int holder = holders().get(1).get(0);
-        List<RawClient> idle = List.of(login(2), loginWithIpv6(2));
+        List<RawClient> idle = List.of(login(2));
+        Process overIpv6 = connectWithIpv6(2);
         long begun = System.nanoTime();
         keepalived.get(holder).stop();
         startKeepalived(holder);
         assertShort(awaitResets(idle, begun));
+        awaitReset(overIpv6, begun);
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "the former holder has closed its side",
@@ -265,16 +271,23 @@ final class FloatingAddressIT {
         return ExampleKeepalived.address(network, number);
     }
 
-    private RawClient loginWithIpv6(int address) throws IOException {
-        return closing.add(open(network.ipv6(254), network.ipv6(10 + address)));
+    /** Returns a process that is connected, and fails when its connection is reset. The tests' JVM may have no IPv6. */
+    private Process connectWithIpv6(int address) throws IOException {
+        String script = "exec 3<>/dev/tcp/$0/5222; echo connected; exec cat <&3";
+        Process peer = new ProcessBuilder("bash", "-ec", script, network.ipv6(10 + address)).start();
+        closing.add((AutoCloseable) peer::destroyForcibly);
+        assertEquals("connected", peer.inputReader(StandardCharsets.UTF_8).readLine());
+        return peer;
+    }
+
+    private static void awaitReset(Process peer, long begun) throws InterruptedException {
+        assertEquals(1, peer.waitFor(), "the connection was reset, and not closed");
+        assertShort(Duration.ofNanos(System.nanoTime() - begun));
     }
 
     private RawClient open(int address) throws IOException {
-        return open(network.address(254), floating(address));
-    }
-
-    private RawClient open(String from, String to) throws IOException {
-        RawClient client = new RawClient(tls.createSocket(), from, new InetSocketAddress(to, 5222));
+        RawClient client =
+                new RawClient(tls.createSocket(), network.address(254), new InetSocketAddress(floating(address), 5222));
         client.login(ANONYMOUS_DOMAIN, null, "");
         return client;
     }
