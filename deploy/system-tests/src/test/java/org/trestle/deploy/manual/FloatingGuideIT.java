@@ -43,7 +43,7 @@ import org.trestle.deploy.upgrade.ReleasedBuild;
 final class FloatingGuideIT {
     private static final Duration MAX_RESET_TIME = Duration.ofSeconds(6);
     private static final String BRIDGE = "cb1." + DOMAIN;
-    private static final String NO_ALARM = "\\A(?!(?s:.*)floatingAddress)";
+    private static final String NO_ALARM = "\\A(?!(?s:.*)floating address)";
 
     /** The TCP ports and the protocol of the guide's table, and SSH. */
     private static final String FIREWALL = """
@@ -68,7 +68,7 @@ final class FloatingGuideIT {
 
     @BeforeEach
     void prepare() throws Exception {
-        Programs.need("ip", "ss", "nft", "systemd-nspawn", "debootstrap", "nsd", "openssl", "ssh-keygen");
+        Programs.need("ip", "ss", "nft", "curl", "systemd-nspawn", "debootstrap", "nsd", "openssl", "ssh-keygen");
         Path debian = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
         network = closing.add(Namespaces.open());
         company = closing.add(new CompanyServices(network, scratch.resolve("company")));
