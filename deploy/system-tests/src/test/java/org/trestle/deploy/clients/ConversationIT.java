@@ -273,6 +273,11 @@ class ConversationIT {
         alice.message("nobody@trestle.test", "hello?");
         Message error = alice.await("an error", Message.class, message -> message.getType() == Message.Type.error);
         assertEquals("service-unavailable", String.valueOf(error.getError().getCondition()));
+        for (int node = 1; node <= 2; node++) {
+            String events = cluster.node(node).command("xmpp", "log", ALICE);
+            assertTrue(events.contains("a message to nobody@trestle.test came back: service-unavailable"), events);
+            assertFalse(events.contains("hello?") || events.contains("did not answer"), events);
+        }
     }
 
     @Test

@@ -27,7 +27,7 @@ public record OldSecretUsers(ComponentSecrets.Old old, List<User> users, List<St
     public record User(SecretUse use, String node) {
         public String text() {
             return (use.instance().isEmpty() ? "a program" : "the connector " + use.instance()) + " at " + use.host()
-                    + (use.isConnected() ? ", connected to " + node : ", a standby or just disconnected");
+                    + (use.isConnected() ? ", connected to " + node : ", a standby or gone for less than a minute");
         }
     }
 

@@ -191,9 +191,11 @@ public final class UserLog implements UserEventListener, AutoCloseable {
         CompletionStage<Stream<Event>> all = CompletableFuture.completedFuture(Stream.empty());
         for (ClusterStatus.Peer member : members) {
             String node = ClusterQuery.name(member, members);
-            CompletionStage<Stream<Event>> ofNode = cluster.rpc()
-                    .callBulk(member.id(), SUBJECT, request)
-                    .thenApply(reply -> StringRowJsonCodec.decode(reply).stream()
+            // A node has no connection for bulk transfers to itself.
+            CompletionStage<byte[]> answer = member.id().equals(cluster.self())
+                    ? answer(request)
+                    : cluster.rpc().callBulk(member.id(), SUBJECT, request);
+            CompletionStage<Stream<Event>> ofNode = answer.thenApply(reply -> StringRowJsonCodec.decode(reply).stream()
                             .map(row -> new Event(Instant.parse(row.get(0)), node, row.get(1), row.get(2))))
                     .exceptionally(failed -> {
                         unresponsive.add(node);
