@@ -154,7 +154,7 @@ final class ConfigurationCheck {
                 local.turn(),
                 config.listen().address(),
                 config.node().address().host());
-        DnsResolver resolver = new DnsResolver(local::dns, DnsResolver::readSystemResolvers);
+        DnsResolver resolver = new DnsResolver(local::dns);
         RelayAddressPlan plan = new RelayAddressTracker(resolver::addresses, System::nanoTime).verify(request, network);
         RelayAddressPlanner.checkPublicAddress(plan, network);
         ports.addAll(RelayPortCheck.ports(plan));

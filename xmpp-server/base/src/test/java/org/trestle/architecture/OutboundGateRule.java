@@ -44,7 +44,7 @@ final class OutboundGateRule {
             // It only resets connections that clients have opened to a member of this cluster.
             "operations.floating.SocketProber",
             // A query changes nothing, and the members may have host names.
-            "admin.dns.DnsResolver",
+            "net.dns.DnsClient",
             // A backup has no address of a database, and large archives can be restored only into one.
             "store.postgres.PostgresDatabase",
             // They open no connection: they select a route, open a file, or serve the client of S3ClientFactory.

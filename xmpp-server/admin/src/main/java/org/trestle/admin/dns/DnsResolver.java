@@ -10,30 +10,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.net.dns.DnsClient;
+import org.trestle.net.dns.ResolvConf;
 import org.trestle.runtime.settings.LocalDnsSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
-import org.xbill.DNS.Cache;
-import org.xbill.DNS.DClass;
-import org.xbill.DNS.ExtendedResolver;
-import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
-import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
-import org.xbill.DNS.config.ResolvConfResolverConfigProvider;
-import org.xbill.DNS.lookup.LookupResult;
-import org.xbill.DNS.lookup.LookupSession;
 
 /**
  * Resolves names as configured on the console: first from the node's local records, then through the forward zone with
@@ -41,37 +32,23 @@ import org.xbill.DNS.lookup.LookupSession;
  * only {@link #addresses} blocks.
  */
 public final class DnsResolver {
-    /** Handles replies and timeouts. The library would otherwise use the common pool. */
-    private static final Executor REPLIES = BoundedExecutors.create("dns-replies", 2, 65_536);
-
     private static final Logger log = LoggerFactory.getLogger(DnsResolver.class);
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(2500);
-    private static final int MAX_CACHE_SECONDS = 60;
+    private static final Duration ADDRESSES_TIMEOUT = Duration.ofSeconds(5);
 
     private final Supplier<LocalDnsSettings> state;
-    private final Supplier<List<InetSocketAddress>> hostResolvers;
-    private final Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory;
-    private final Cache cache = new Cache(DClass.IN);
+    private final Supplier<ResolvConf> host;
+    private final DnsClient client;
 
-    /**
-     * @param state supplies the current DNS settings
-     * @param hostResolvers supplies the host's resolvers; see {@link #readSystemResolvers}
-     */
-    public DnsResolver(Supplier<LocalDnsSettings> state, Supplier<List<InetSocketAddress>> hostResolvers) {
-        this(state, hostResolvers, DnsResolver::over);
+    /** @param state supplies the current DNS settings */
+    public DnsResolver(Supplier<LocalDnsSettings> state) {
+        this(state, ResolvConf::read, new DnsClient());
     }
 
-    /** @param clientFactory creates the client that queries a server */
-    public DnsResolver(
-            Supplier<LocalDnsSettings> state,
-            Supplier<List<InetSocketAddress>> hostResolvers,
-            Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory) {
+    /** @param host supplies the host's current configuration */
+    public DnsResolver(Supplier<LocalDnsSettings> state, Supplier<ResolvConf> host, DnsClient client) {
         this.state = state;
-        this.hostResolvers = hostResolvers;
-        this.clientFactory = clientFactory;
-        cache.setMaxCache(MAX_CACHE_SECONDS);
-        cache.setMaxNCache(MAX_CACHE_SECONDS);
+        this.host = host;
+        this.client = client;
     }
 
     /**
@@ -84,29 +61,11 @@ public final class DnsResolver {
                 ? LocalDnsSettings.SYSTEM_DEFAULT
                 : LocalDnsSettings.SYSTEM_DEFAULT.with(
                         new LocalDnsSettings.Zone(".", ResolverAddress.format(ResolverAddress.of(server))));
-        return new DnsResolver(() -> state, DnsResolver::readSystemResolvers);
-    }
-
-    private static org.xbill.DNS.Resolver over(InetSocketAddress server) {
-        SimpleResolver resolver = new SimpleResolver(server);
-        resolver.setTimeout(QUERY_TIMEOUT);
-        return resolver;
-    }
-
-    /**
-     * Returns the resolvers currently in {@code /etc/resolv.conf}, or the local host, the system default, if it lists
-     * none.
-     */
-    public static List<InetSocketAddress> readSystemResolvers() {
-        ResolvConfResolverConfigProvider file = new ResolvConfResolverConfigProvider();
-        file.initialize();
-        return file.servers().isEmpty()
-                ? List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), SimpleResolver.DEFAULT_PORT))
-                : file.servers();
+        return new DnsResolver(() -> state);
     }
 
     public List<InetSocketAddress> systemResolvers() {
-        return hostResolvers.get();
+        return host.get().servers();
     }
 
     /** Returns whether the operator has given this node a forward zone or a record. */
@@ -117,13 +76,17 @@ public final class DnsResolver {
 
     /** Returns the servers to query for this name. */
     public List<InetSocketAddress> servers(Name name) {
+        return configFor(name).servers();
+    }
+
+    private ResolvConf configFor(Name name) {
         List<LocalDnsSettings.Zone> around = state.get().zones().stream()
                 .filter(zone -> name.subdomain(DnsReply.name(zone.domain())))
                 .sorted(Comparator.comparing((LocalDnsSettings.Zone zone) ->
                         -DnsReply.name(zone.domain()).labels()))
                 .toList();
         if (around.isEmpty()) {
-            return hostResolvers.get();
+            return host.get();
         }
         List<InetSocketAddress> servers = new ArrayList<>();
         for (LocalDnsSettings.Zone zone : around) {
@@ -135,7 +98,7 @@ public final class DnsResolver {
                 }
             }
         }
-        return servers;
+        return ResolvConf.of(servers);
     }
 
     /** Returns the records of this name and type that the operator has configured locally on this node. */
@@ -148,33 +111,20 @@ public final class DnsResolver {
 
     /** Queries one server and bypasses the cache. The stage never fails; a timeout also produces a reply. */
     public CompletionStage<DnsReply> query(InetSocketAddress server, Name name, int type) {
-        Message queryMessage = Message.newQuery(Record.newRecord(name, type, DClass.IN));
-        return clientFactory
-                .apply(server)
-                .sendAsync(queryMessage, REPLIES)
+        return client.query(configFor(name), server, name, type)
                 .thenApply(answer -> DnsReply.of(server, type, answer))
                 .exceptionally(nothing -> DnsReply.silent(server));
     }
 
     /**
-     * Resolves a name. Fails with a dnsjava {@code LookupFailedException} if there is no record or no usable answer.
+     * Resolves a name. Fails as {@link DnsClient#lookup} does.
      */
     public CompletionStage<List<Record>> lookup(Name name, int type) {
         List<Record> localRecords = localRecords(name, type);
         if (!localRecords.isEmpty()) {
             return CompletableFuture.completedFuture(localRecords);
         }
-        ExtendedResolver all =
-                new ExtendedResolver(servers(name).stream().map(clientFactory).toList());
-        all.setTimeout(LOOKUP_TIMEOUT);
-        all.setRetries(2);
-        return LookupSession.builder()
-                .resolver(all)
-                .cache(cache)
-                .defaultHostsFileParser()
-                .build()
-                .lookupAsync(name, type)
-                .thenApply(LookupResult::getRecords);
+        return client.lookup(configFor(name), name, type);
     }
 
     /**
@@ -209,7 +159,7 @@ public final class DnsResolver {
                     return all;
                 });
         try {
-            return both.toCompletableFuture().get(2 * LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
+            return both.toCompletableFuture().get(ADDRESSES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
                     .map(DnsResolver::address)
                     .toArray(InetAddress[]::new);
         } catch (ExecutionException | TimeoutException unknown) {
@@ -226,6 +176,6 @@ public final class DnsResolver {
 
     /** Clears the cache. */
     public void flush() {
-        cache.clearCache();
+        client.flush();
     }
 }

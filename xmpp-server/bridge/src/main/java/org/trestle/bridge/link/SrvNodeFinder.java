@@ -4,20 +4,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.net.SubjectAltNames;
-import org.xbill.DNS.ExtendedResolver;
-import org.xbill.DNS.Lookup;
+import org.trestle.net.dns.DnsClient;
+import org.trestle.net.dns.ResolvConf;
 import org.xbill.DNS.Name;
-import org.xbill.DNS.Resolver;
+import org.xbill.DNS.Record;
 import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Type;
 
@@ -33,19 +33,19 @@ final class SrvNodeFinder {
     private final KnownNodes nodes;
     private final Timers timers;
     private final Executor blocking;
-    private final Supplier<Resolver> resolver;
+    private final Supplier<ResolvConf> resolvers;
     private boolean isBusy;
 
-    /** Uses this host's resolvers. The library is loaded only at the first lookup. */
+    /** Uses the resolvers that this host has at the time of each lookup. The library is loaded only at the first lookup. */
     SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking) {
-        this(nodes, timers, blocking, () -> new ExtendedResolver());
+        this(nodes, timers, blocking, ResolvConf::read);
     }
 
-    SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking, Supplier<Resolver> resolver) {
+    SrvNodeFinder(KnownNodes nodes, Timers timers, Executor blocking, Supplier<ResolvConf> resolvers) {
         this.nodes = nodes;
         this.timers = timers;
         this.blocking = blocking;
-        this.resolver = resolver;
+        this.resolvers = resolvers;
     }
 
     /** Starts a lookup, unless one is running or has just ended. A failed lookup leaves the known nodes unchanged. */
@@ -66,7 +66,7 @@ final class SrvNodeFinder {
             List<NodeAddress> found = lookUp(service);
             log.info("no known node answers; {} lists {}", service, found);
             timers.after(Duration.ZERO, () -> nodes.discovered(found));
-        } catch (IOException | IllegalArgumentException failure) {
+        } catch (IOException | CompletionException | IllegalArgumentException failure) {
             log.warn(
                     "no known node answers, and the lookup of {} has failed: {}; will retry",
                     service,
@@ -77,14 +77,16 @@ final class SrvNodeFinder {
     }
 
     private List<NodeAddress> lookUp(String service) throws IOException {
-        Lookup lookup = new Lookup(service + ".", Type.SRV);
-        lookup.setResolver(resolver.get());
-        lookup.setCache(null);
-        if (lookup.run() == null) {
-            throw new IOException(lookup.getErrorString());
+        // A new client has an empty cache, so corrected records apply at once.
+        List<Record> records = new DnsClient()
+                .lookup(resolvers.get(), Name.fromString(service, Name.root), Type.SRV)
+                .toCompletableFuture()
+                .join();
+        if (records.isEmpty()) {
+            throw new IOException("there is no such record");
         }
         // The target "." means that there is no such service.
-        return Stream.of(lookup.getAnswers())
+        return records.stream()
                 .map(SRVRecord.class::cast)
                 .filter(record -> !record.getTarget().equals(Name.root) && record.getPort() != 0)
                 .sorted(Comparator.comparingInt(SRVRecord::getPriority))

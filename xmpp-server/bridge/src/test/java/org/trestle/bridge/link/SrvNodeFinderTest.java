@@ -8,9 +8,11 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
+import org.trestle.net.dns.ResolvConf;
 import org.trestle.protocol.connector.NodeList;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
@@ -19,7 +21,6 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Section;
-import org.xbill.DNS.SimpleResolver;
 
 final class SrvNodeFinderTest {
     private record Srv(int priority, int port, String host) {}
@@ -60,19 +61,24 @@ final class SrvNodeFinderTest {
 
     @Test
     void targetsFollowTheKnownNodesByPriorityAndOutlastAFailedLookup() throws Exception {
-        try (DatagramSocket server = new DatagramSocket(new InetSocketAddress("127.0.0.1", 0))) {
+        try (DatagramSocket server = new DatagramSocket(new InetSocketAddress("127.0.0.1", 0));
+                DatagramSocket successor = new DatagramSocket(new InetSocketAddress("127.0.0.1", 0))) {
             server.setSoTimeout(60_000);
+            successor.setSoTimeout(60_000);
+            AtomicReference<DatagramSocket> current = new AtomicReference<>(server);
             SrvNodeFinder finder = new SrvNodeFinder(
                     nodes,
                     timers,
                     lookups::add,
-                    () -> new SimpleResolver((InetSocketAddress) server.getLocalSocketAddress()));
+                    () -> ResolvConf.of(
+                            List.of((InetSocketAddress) current.get().getLocalSocketAddress())));
             finder.request();
             finder.request();
             assertEquals(1, lookups.size());
             answer(server, Rcode.NOERROR, new Srv(20, 7000, "far"), new Srv(3, 6000, "near"), new Srv(0, 1, ""));
+            current.set(successor);
             finder.request();
-            answer(server, Rcode.SERVFAIL);
+            answer(successor, Rcode.NXDOMAIN);
         }
         assertEquals(
                 "[gone:5223, near:6000, far:7000]",

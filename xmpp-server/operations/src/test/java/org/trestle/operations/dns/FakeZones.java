@@ -17,6 +17,8 @@ import org.trestle.admin.dns.ZoneRecordFormat;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.net.dns.DnsClient;
+import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.network.AdvertisedAddress;
@@ -150,7 +152,7 @@ public final class FakeZones {
     }
 
     public DnsResolver resolver(Supplier<LocalDnsSettings> state) {
-        return new DnsResolver(state, () -> machine, OneServer::new);
+        return new DnsResolver(state, () -> ResolvConf.of(machine), new DnsClient(OneServer::new));
     }
 
     private final class OneServer implements org.xbill.DNS.Resolver {
@@ -168,6 +170,7 @@ public final class FakeZones {
             }
             Message answer = new Message(question.getHeader().getID());
             answer.getHeader().setFlag(Flags.QR);
+            answer.getHeader().setFlag(Flags.RA);
             answer.addRecord(question.getQuestion(), Section.QUESTION);
             Integer left = failures.computeIfPresent(address, (server, n) -> n - 1);
             if (left != null && left >= 0) {

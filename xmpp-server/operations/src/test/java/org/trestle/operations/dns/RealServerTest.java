@@ -24,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.SrvTargets;
+import org.trestle.net.dns.DnsClient;
+import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.Node;
 import org.trestle.runtime.console.DiagnosticFinding;
@@ -89,7 +91,8 @@ final class RealServerTest {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile())
                 .start();
-        resolver = new DnsResolver(() -> LocalDnsSettings.SYSTEM_DEFAULT, () -> List.of(address));
+        resolver = new DnsResolver(
+                () -> LocalDnsSettings.SYSTEM_DEFAULT, () -> ResolvConf.of(List.of(address)), new DnsClient());
         awaitAnswer();
     }
 

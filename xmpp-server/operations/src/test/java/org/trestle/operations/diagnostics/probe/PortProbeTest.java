@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.net.dns.DnsClient;
+import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.sessions.FakeNodeRpc;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -40,7 +42,8 @@ final class PortProbeTest {
                 new PortProbe.Parts(
                         cluster,
                         new ClusterQuery(cluster),
-                        new DnsResolver(() -> LocalDnsSettings.SYSTEM_DEFAULT, List::of),
+                        new DnsResolver(
+                                () -> LocalDnsSettings.SYSTEM_DEFAULT, () -> ResolvConf.of(List.of()), new DnsClient()),
                         5223,
                         shared.getOrDefault(self, 0),
                         () -> open.getOrDefault(self, true),
