@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A direct bridge with one {@link PlainComponent} at a time. It connects to the next node when its connection ends or is silent for
- * 4 s, and resends nothing. It does not ping, so others must keep writing to it. Thread-safe.
+ * 4 s, and resends nothing. It pings its node after a second of silence. Thread-safe.
  */
 public final class ReconnectingComponent implements AutoCloseable {
     private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(4);
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(1);
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -49,7 +50,11 @@ public final class ReconnectingComponent implements AutoCloseable {
 
     private void check() {
         Connection current = connection;
-        if (current != null && !current.isLost && System.nanoTime() - lastInputNanos < SILENCE_TIMEOUT.toNanos()) {
+        long silenceNanos = System.nanoTime() - lastInputNanos;
+        if (current != null && !current.isLost && silenceNanos < SILENCE_TIMEOUT.toNanos()) {
+            if (silenceNanos > PING_INTERVAL.toNanos()) {
+                send("<iq type='get' id='ping'><ping xmlns='urn:xmpp:ping'/></iq>");
+            }
             return;
         }
         disconnect();
@@ -74,12 +79,14 @@ public final class ReconnectingComponent implements AutoCloseable {
         return current == null || current.isLost ? null : current.node;
     }
 
-    /** Writes a stanza, which is lost if the connection has just ended. Only one thread at a time may call this method. */
+    /** Writes a stanza, which is lost if the connection has just ended. */
     public void send(String xml) {
         Connection current = connection;
         if (current != null) {
             try {
-                current.stream.send(xml);
+                synchronized (current) {
+                    current.stream.send(xml);
+                }
             } catch (IOException broken) {
                 current.isLost = true;
             }
