@@ -87,7 +87,7 @@ public final class InboundFlowController {
 
     private final Connection connection;
     private final EvictingMemoryBudget budget;
-    private Mode mode = Mode.USUAL;
+    private volatile Mode mode = Mode.USUAL;
     private boolean receivedSinceLastCheck;
     private Runnable listener = () -> {};
     private Priority priority = Priority.UNAUTHENTICATED;
@@ -147,10 +147,12 @@ public final class InboundFlowController {
         priority = peerPriority;
     }
 
-    /** Thread-safe. */
+    /** No input waits once the handling has stopped, although a detached session keeps its stream. Thread-safe. */
     public InputState state() {
         InputState known = state;
-        return (known == InputState.CURRENT || known == InputState.READ_AHEAD) && connection.isEndDeferred()
+        return (known == InputState.CURRENT || known == InputState.READ_AHEAD)
+                        && mode != Mode.NOTHING
+                        && connection.isEndDeferred()
                 ? InputState.DISCONNECTED
                 : known;
     }

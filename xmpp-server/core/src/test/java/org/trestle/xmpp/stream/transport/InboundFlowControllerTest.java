@@ -273,6 +273,7 @@ final class InboundFlowControllerTest {
         runTasks();
         assertEquals(1001, handled.size());
         assertTrue(ended);
+        assertEquals(InputState.CURRENT, input.state(), "a new login would wait for this input forever");
     }
 
     @Test
