@@ -6,6 +6,7 @@ import { launch } from "./chromium.mjs";
 import { DESKTOP, logIn, PHONE } from "./console-user.mjs";
 import { inspect } from "./inspect.mjs";
 import { request, runSteps } from "./steps.mjs";
+import { until } from "./wait.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const PASSPHRASE = "a passphrase for backups";
@@ -125,8 +126,15 @@ async function operators() {
   await row("eyes").waitFor({ state: "detached" });
 }
 
-async function secretRotation() {
+async function bridgeTraffic() {
   await open("Call bridges");
+  const received = async () => Number(await page.getByRole("table", { name: "Traffic" }).locator("[data-label='Stanzas to it']").innerText());
+  const before = await received();
+  await request("SEND THREE MESSAGES TO THE BRIDGE");
+  await until("the page counts them", async () => await received() >= before + 3);
+}
+
+async function secretRotation() {
   await button("Rotate secret: cb1").click();
   await submit("Rotate secret");
   assert.match(await dialog.locator("code").innerText(), /\S{16}/);
@@ -271,11 +279,10 @@ async function lostQuorum() {
 
   await button("Log out").click();
   await text("The cluster has not confirmed that");
-  await page.reload();
+  await Promise.all([page.waitForResponse("**/api/relays"), page.reload()]);
   await page.locator("input[type=password]").waitFor();
-  await page.waitForLoadState("networkidle");
   assert.equal(await page.getByRole("link", { name: "Check my network" }).count(), 0);
 }
 
-await runSteps(setup, [firstDashboard, backups, scheduledBackup, operators, secretRotation, harmlessForms, unansweredRequests, settingsExport, keyboardAlone, drain,
-  alarmAndWebhook, lostQuorum]);
+await runSteps(setup, [firstDashboard, backups, scheduledBackup, operators, bridgeTraffic, secretRotation, harmlessForms, unansweredRequests,
+  settingsExport, keyboardAlone, drain, alarmAndWebhook, lostQuorum]);

@@ -12,10 +12,12 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.jivesoftware.smack.packet.StanzaBuilder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,7 +65,7 @@ final class RoutineWorkIT {
                     "https://" + node.address() + ":" + node.sharedPort() + "/");
 
             assertEquals(
-                    "firstDashboard backups scheduledBackup operators secretRotation harmlessForms unansweredRequests settingsExport keyboardAlone drain "
+                    "firstDashboard backups scheduledBackup operators bridgeTraffic secretRotation harmlessForms unansweredRequests settingsExport keyboardAlone drain "
                             + "alarmAndWebhook lostQuorum",
                     String.join(" ", steps));
         } finally {
@@ -77,7 +79,7 @@ final class RoutineWorkIT {
 
     private Map<String, PageScript.Action> actions(ProcessCluster cluster) {
         NodeProcess node = cluster.node(1);
-        return Map.of(
+        Map<String, PageScript.Action> actions = new HashMap<>(Map.of(
                 "ADD A USER", () -> cluster.addUser("bob", PASSWORD),
                 "DELETE THE BACKUPS", this::deleteBackups,
                 "EXPECT A DRAIN",
@@ -113,7 +115,19 @@ final class RoutineWorkIT {
                             node.start();
                             node.awaitConsole();
                         },
-                "EXPECT NO CONNECTIONS", () -> assertNoConnections(node));
+                "EXPECT NO CONNECTIONS", () -> assertNoConnections(node)));
+        actions.put("SEND THREE MESSAGES TO THE BRIDGE", () -> {
+            try (TestClient alice = TestClient.login(node, "alice", PASSWORD, "phone")) {
+                for (int i = 0; i < 3; i++) {
+                    alice.connection()
+                            .sendStanza(StanzaBuilder.buildMessage()
+                                    .to(BRIDGE)
+                                    .setBody("Hello")
+                                    .build());
+                }
+            }
+        });
+        return actions;
     }
 
     private void connectBridge(ProcessCluster cluster, int node) throws Exception {
