@@ -20,7 +20,7 @@ enum Excuse {
     NEW_SESSION_LOSS,
     /** The sender logged in again while its unacknowledged stanza was in flight. */
     NEW_SESSION_OF_SENDER,
-    /** A stanza went to a session that had not enabled resumption yet, and its connection broke. */
+    /** A request went to a session that had not enabled resumption yet, and its connection broke. */
     NO_RESUMPTION_LOSS,
     /** A message is in the archive, but a double failure, or the failure of the node that owed its offline copy, kept it there. */
     ONLY_IN_ARCHIVE,

@@ -309,7 +309,7 @@ final class Guarantee {
         boolean hasAbandonedLogin = incidents
                 .all(stanza.recipient, EventType.LOSES)
                 .anyMatch(loss -> loss.argument(0).equals(Workload.WHILE_BINDING) && loss.micros() > stanza.micros());
-        if (hasAbandonedLogin && wasWritten) {
+        if (hasAbandonedLogin && wasWritten && stanza.number.startsWith(Workload.REQUEST)) {
             return Excuse.NO_RESUMPTION_LOSS;
         }
         if (stanza.isArchived()) {

@@ -42,6 +42,11 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         ENABLED
     }
 
+    /** A client that is silent for this long after its binding, or for this much output, does not want acknowledgements. */
+    private static final Duration REACTION_TIME = Duration.ofSeconds(30);
+
+    private static final long MAX_BYTES_BEFORE_REACTION = 4 << 20;
+
     private final ClientSession session;
     private final StreamManagementFactory shared;
     private final EndpointContext context;
@@ -67,10 +72,17 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
     private boolean isDetachedToResume;
 
     /**
-     * The stanzas that the stream has queued before the result of the binding, which can be the whole queue of a replaced session. No
-     * acknowledgement counts them, so they are rerouted if the session ends before the client has reacted to that result.
+     * The stanzas that were sent before the client could enable acknowledgements, which can be the whole queue of a replaced session.
+     * They are rerouted if the connection fails before the client has reacted to the result of the binding.
      */
     private @Nullable List<UnacknowledgedQueue.SentStanza> awaitingBinding;
+
+    private long awaitingBindingBytes;
+
+    /** Whether the client has sent a stanza or an acknowledgement, or has had the time to. */
+    private boolean hasReacted;
+
+    private final long createdNanos;
 
     private volatile @Nullable PushHibernatedSessionState sleep;
 
@@ -78,6 +90,7 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
         this.session = session;
         this.shared = shared;
         this.context = shared.context();
+        this.createdNanos = context.nanos();
         this.limits = context.limits().management();
         this.mode = session.isRestoring() ? Mode.RESTORING : Mode.DISABLED;
         this.unacknowledged = new UnacknowledgedQueue(session.memory()::retain, session.memory()::release);
@@ -254,30 +267,31 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     private boolean writeUncounted(Stanza stanza, boolean copy, StanzaOrigin origin) {
         boolean isAccepted = session.stream().send(stanza);
-        if (isAccepted && lacksBindResult()) {
+        if (!hasReacted && (awaitingBindingBytes > MAX_BYTES_BEFORE_REACTION || context.nanos() - createdNanos > REACTION_TIME.toNanos())) {
+            onClientReacted();
+        }
+        if (isAccepted && (lacksBindResult() || (!hasReacted && stanza instanceof Message))) {
             if (awaitingBinding == null) {
                 awaitingBinding = new ArrayList<>();
             }
             awaitingBinding.add(sentNow(stanza, copy, origin));
+            awaitingBindingBytes += stanza.footprint();
         }
         return isAccepted;
     }
 
     private void onClientReacted() {
-        if (awaitingBinding != null && !lacksBindResult()) {
+        if (!hasReacted && !lacksBindResult()) {
+            hasReacted = true;
             awaitingBinding = null;
+            awaitingBindingBytes = 0;
         }
     }
 
     @Override
     public long footprint() {
         // Until the result of the binding is written, the stream counts these stanzas.
-        long uncounted = awaitingBinding == null || lacksBindResult()
-                ? 0
-                : awaitingBinding.stream()
-                        .mapToLong(sent -> sent.stanza().footprint())
-                        .sum();
-        return uncounted + replication.footprint();
+        return (lacksBindResult() ? 0 : awaitingBindingBytes) + replication.footprint();
     }
 
     private boolean lacksBindResult() {
