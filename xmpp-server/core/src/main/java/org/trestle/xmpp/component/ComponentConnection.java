@@ -58,6 +58,12 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     /** The secret that the peer has proved; null until the connection is registered. */
     private volatile @Nullable Secret secret;
 
+    /** Null unless the peer is a plain component. */
+    private final @Nullable UnreadMessageTracker unread;
+
+    /** Whether this node has given up on the peer, which is silent or does not read. */
+    private boolean isAborted;
+
     /** Null unless the peer is a connector with a lease. */
     private @Nullable UnconfirmedDeliveries unconfirmed;
 
@@ -104,6 +110,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         this.connector = handshake == null
                 ? null
                 : new ConnectorAcknowledgements(stream, handshake.position(), ConnectorSessions.isSession(sessionId));
+        this.unread = handshake == null ? new UnreadMessageTracker(context().nanos()) : null;
         if (handshake == null) {
             stream.watch(this);
         }
@@ -165,6 +172,15 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         if (connector != null && connector.isHandshakeAnswered()) {
             checkConnector();
         }
+        if (unread != null) {
+            unread.tick(context().nanos(), hasReceivedSince(unread.lastTickNanos()));
+        }
+    }
+
+    @Override
+    protected void abortConnection(StreamError error) {
+        isAborted = true;
+        super.abortConnection(error);
     }
 
     /** Records that this node is ending the connection. Returns false if it has begun to, or the connection has ended. Thread-safe. */
@@ -367,7 +383,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     protected long stateBytes() {
-        return duplicateFilter.footprint();
+        return duplicateFilter.footprint() + (unread == null ? 0 : unread.messages.footprint());
     }
 
     @Override
@@ -382,7 +398,10 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     public void written(int stanzas) {
-        unwritten.written(stanzas, unconfirmed);
+        if (unread != null) {
+            unread.onWritten(stanzas);
+        }
+        unwritten.written(stanzas, unread == null ? unconfirmed : unread.messages);
         components.delivery().sendReceipts();
         finish();
     }
@@ -401,6 +420,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             unwritten.clear();
             if (unconfirmed != null) {
                 components.vanishedConnectors().onClosed(this, unconfirmed);
+            } else if (unread != null && (isAborted || (stream().wasReset() && !isInterrupted)) && !stream().endedByPeer()) {
+                unread.returnAll((message, error) -> context().router().refuse(message, error, "", 0));
             }
         }
         announceClosed();

@@ -4,28 +4,40 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Stanza;
 
 /**
- * The addresses of the messages that a connector has received over one connection, and that its program has not confirmed. Their
- * senders' nodes have forgotten them, so this node returns them if the connector vanishes. Confined to the connection's event loop.
+ * The addresses of the messages that have left over one connection, and that the component's program may not have read. Their
+ * senders' nodes have forgotten them, so this node returns them if the peer vanishes. Confined to the connection's event loop.
  */
 final class UnconfirmedDeliveries {
     private static final long MAX_BYTES = 2 << 20;
     private static final long MAX_BYTES_OF_NODE = 8 << 20;
+    private static final long MAX_PLAIN_BYTES = 512 << 10;
 
-    private record Entry(int number, Message withoutContent) {}
+    private record Entry(int number, Message withoutContent, int bytes) {}
 
     private final Deque<Entry> entries = new ArrayDeque<>();
-    private final AtomicLong bytesOfNode;
+    private final @Nullable AtomicLong bytesOfNode;
     private long bytes;
     private int confirmed;
 
-    /** @param bytesOfNode the total of all connections */
+    /** Creates those of a plain component. It confirms no single message, so the oldest make room, and its endpoint is charged. */
+    UnconfirmedDeliveries() {
+        this.bytesOfNode = null;
+    }
+
+    /** @param bytesOfNode the total of all connectors, whose messages can outlast their connections */
     UnconfirmedDeliveries(AtomicLong bytesOfNode) {
         this.bytesOfNode = bytesOfNode;
+    }
+
+    /** Returns the memory for which the endpoint is charged. */
+    long footprint() {
+        return bytesOfNode == null ? bytes : 0;
     }
 
     boolean isEmpty() {
@@ -46,11 +58,15 @@ final class UnconfirmedDeliveries {
         if (kept == null) {
             return true;
         }
-        if (bytes >= MAX_BYTES || bytesOfNode.get() >= MAX_BYTES_OF_NODE) {
+        if (bytesOfNode != null && (bytes >= MAX_BYTES || bytesOfNode.get() >= MAX_BYTES_OF_NODE)) {
             return false;
         }
-        entries.add(new Entry(number, kept));
-        charge(kept.footprint());
+        while (bytesOfNode == null && bytes >= MAX_PLAIN_BYTES) {
+            remove();
+        }
+        Entry entry = new Entry(number, kept, kept.footprint());
+        entries.add(entry);
+        charge(entry.bytes);
         return true;
     }
 
@@ -61,13 +77,15 @@ final class UnconfirmedDeliveries {
     }
 
     private Message remove() {
-        Message oldest = entries.remove().withoutContent;
-        charge(-oldest.footprint());
-        return oldest;
+        Entry oldest = entries.remove();
+        charge(-oldest.bytes);
+        return oldest.withoutContent;
     }
 
     private void charge(int change) {
         bytes += change;
-        bytesOfNode.addAndGet(change);
+        if (bytesOfNode != null) {
+            bytesOfNode.addAndGet(change);
+        }
     }
 }

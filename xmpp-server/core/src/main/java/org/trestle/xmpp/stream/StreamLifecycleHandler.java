@@ -61,6 +61,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     /** Whether the peer is a connector or the packaged bridge, which resend their unacknowledged input on another connection. */
     private boolean peerResends;
 
+    private boolean wasReset;
     private volatile boolean endedByPeer;
     private volatile boolean fromConnector;
     private volatile @Nullable LeaseRequest leaseRequest;
@@ -122,6 +123,16 @@ public final class StreamLifecycleHandler implements XmppStream {
 
     private static boolean isError(Token.Child child) {
         return child.tag().is("error", Namespaces.STREAM);
+    }
+
+    /** Notes that the socket has reported an error. The end of the connection follows. */
+    public void connectionReset() {
+        wasReset = true;
+    }
+
+    @Override
+    public boolean wasReset() {
+        return wasReset;
     }
 
     /** Notifies the listener that the output buffer has drained. */

@@ -78,6 +78,11 @@ public interface XmppStream {
      */
     boolean writable();
 
+    /** Whether the connection has ended with an error, as it does if the peer leaves input unread or its host has restarted. */
+    default boolean wasReset() {
+        return false;
+    }
+
     /** Whether the peer is known to have accepted output within this period, however little. */
     default boolean hasAcceptedOutputWithin(Duration period) {
         return false;

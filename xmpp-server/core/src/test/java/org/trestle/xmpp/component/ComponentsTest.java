@@ -16,6 +16,8 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Payload;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
@@ -191,5 +193,27 @@ final class ComponentsTest {
                         request -> cluster.node(2).callBridges.del("cb1").thenApply(removed -> new byte[0]));
         assertEquals(StreamError.Condition.NOT_AUTHORIZED, refused("cb1.trestle.test", "secret-of-cb1"));
         assertEquals(0, cluster.node(1).internals().components().size());
+    }
+
+    @Test
+    void theMessagesSinceTheLastSignOfLifeAreReturnedWhenAComponentTimesOut() throws Exception {
+        Peer bridge = Peer.attach(cluster.node(1), cluster.loop(), DomainJid.of("cb1.trestle.test"), "secret-of-cb1");
+        Peer user = cluster.node(0).client("reader", "desk");
+        for (int second = 0; second < 160; second++) {
+            if (second == 0 || second == 10) {
+                user.send(new Message(Message.Type.CHAT, bridge.jid, null, "m" + second, null, Payload.EMPTY));
+            } else if (second == 5) {
+                bridge.space();
+            }
+            user.space();
+            cluster.settle();
+            cluster.timers.advance(Duration.ofSeconds(1));
+        }
+
+        assertEquals(StreamError.Condition.CONNECTION_TIMEOUT, bridge.ended().condition());
+        Stanza error = user.next();
+        assertEquals("m10", error.id());
+        assertTrue(error.isError() && error.content().xml().contains("may or may not"));
+        user.expectNothing();
     }
 }

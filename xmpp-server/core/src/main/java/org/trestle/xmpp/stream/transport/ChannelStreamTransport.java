@@ -241,6 +241,9 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (cause instanceof IOException) {
+            stream().connectionReset();
+        }
         if (WriteFailures.isExpected(context.channel(), cause)) {
             return;
         }
