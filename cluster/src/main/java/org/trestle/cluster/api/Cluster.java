@@ -74,6 +74,9 @@ public interface Cluster {
     /** The log says whether a node or the component itself has ended a component's connection. */
     int LEVEL_COMPONENT_GRACE = LEVEL_DIRECT_BRIDGES;
 
+    /** Every member compares the list of members that a bridge's instance returns with the record of that room. */
+    int LEVEL_MEMBER_CHECK = LEVEL_DIRECT_BRIDGES;
+
     /** Every member reports whether its host could take over a floating address, and the cluster records those addresses. */
     int LEVEL_HOST_REPORTS = LEVEL_DIRECT_BRIDGES;
 

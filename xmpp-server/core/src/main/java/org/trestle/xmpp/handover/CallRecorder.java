@@ -228,7 +228,9 @@ public final class CallRecorder {
             committed = isRouted ? onPresence(presence, from, user, at) : null;
         } else if (stanza instanceof Iq iq && !iq.isRequest() && from.resource() == null) {
             isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
-            committed = onResponse(iq.id(), !iq.isError(), from, user, sender.sessionId());
+            CallRecord asked = iq.id().startsWith(MemberCheck.ID) ? records.findWithoutSeats(from) : null;
+            boolean isAccepted = asked == null ? !iq.isError() : MemberCheck.isSuccess(iq, asked.settings());
+            committed = onResponse(iq.id(), isAccepted, from, user, sender.sessionId());
         } else if (stanza instanceof Message message && from.resource() == null) {
             Element announcement = Muc.announcementOf(message);
             String at = BridgeInstances.idOf(sender.sessionId());

@@ -43,6 +43,9 @@ final class CallReplay {
     /** How long a participant whose join is not at hand keeps its place in the order. */
     private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(3);
 
+    /** How long the successor has to list the members of a large room, before it gets them all. */
+    private static final Duration MEMBER_CHECK_TIMEOUT = Duration.ofSeconds(2);
+
     /** How long the successor has to lower a role, and to receive a join that its predecessor has not confirmed. */
     private static final Duration CORRECTION_TIMEOUT = Duration.ofSeconds(5);
 
@@ -63,6 +66,7 @@ final class CallReplay {
     private final Map<Jid, Jid> roleRequesters = new HashMap<>();
 
     private final Set<String> requiredRequests = new HashSet<>();
+    private boolean hasRequestedMembers;
     private boolean hasSentDepartures;
     /** The participant after whose confirmation the settings were requested. */
     private @Nullable Jid restorer;
@@ -89,6 +93,9 @@ final class CallReplay {
         if (record == null || !takeover.covers(call)) {
             return false;
         }
+        if (!hasSentDepartures && awaitsMemberCheck(record)) {
+            return true;
+        }
         if (!hasSentDepartures) {
             hasSentDepartures = true;
             record.seats().stream().filter(seat -> needsDeparture(record, seat)).forEach(this::sendDeparture);
@@ -111,6 +118,30 @@ final class CallReplay {
                 .anyMatch(seat -> seat.isAwaitedBy(successor) || seat.hasOtherRole() || isWaitingElsewhere(seat));
     }
 
+    private boolean awaitsMemberCheck(CallRecord record) {
+        Jid owner = record.settings().owner();
+        if (owner == null
+                || !record.settings().isPersistent()
+                || record.isOpenAt(successor)
+                || record.participants().isEmpty()
+                || !MemberCheck.isUseful(record.settings(), services.instances().pools().cluster())) {
+            return false;
+        }
+        if (!hasRequestedMembers) {
+            hasRequestedMembers = true;
+            send(MemberCheck.request(owner, call, memberCheckId()));
+        }
+        return !hasMembers(record) && !record.refused.contains(memberCheckId()) && !hasPassed(startNanos, MEMBER_CHECK_TIMEOUT);
+    }
+
+    private boolean hasMembers(CallRecord record) {
+        return record.accepted.contains(memberCheckId());
+    }
+
+    private String memberCheckId() {
+        return MemberCheck.ID + '-' + connection.index();
+    }
+
     /** A successor that has had the room before would judge the first join by outdated settings. Any other refuses these requests. */
     private void updateStoredRoom(CallRecord record) {
         CallSettings settings = record.settings();
@@ -119,7 +150,7 @@ final class CallReplay {
                 && !record.isOpenAt(successor)
                 && !record.participants().isEmpty()) {
             Seat owner = OwnerVisit.of(record).seat(false);
-            settings.restoration(owner).forEach(each -> sendRequest(each.from(), each.query()));
+            settings.restoration(owner, hasMembers(record)).forEach(each -> sendRequest(each.from(), each.query()));
         }
     }
 
@@ -233,7 +264,7 @@ final class CallReplay {
         if (!first.user.equals(restorer)) {
             restorer = first.user;
             requiredRequests.clear();
-            for (CallSettings.Request request : record.settings().restoration(first, participants)) {
+            for (CallSettings.Request request : record.settings().restoration(first, participants, hasMembers(record))) {
                 String id = sendRequest(request.from(), request.query());
                 if (request.isRequired()) {
                     requiredRequests.add(id);

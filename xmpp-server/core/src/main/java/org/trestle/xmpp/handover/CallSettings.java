@@ -216,7 +216,15 @@ final class CallSettings {
     private boolean isSurplusMember(String account, String affiliation) {
         return affiliation.equals("member")
                 && !affiliations.containsKey(account)
-                && affiliationChars() > MAX_AFFILIATION_CHARS / 2;
+                && isFullOfMembers();
+    }
+
+    boolean isFullOfMembers() {
+        return affiliationChars() > MAX_AFFILIATION_CHARS / 2;
+    }
+
+    List<String> members() {
+        return affiliations.keySet().stream().filter(each -> "member".equals(affiliations.get(each))).toList();
     }
 
     private int rankOf(Jid user) {
@@ -331,19 +339,24 @@ final class CallSettings {
     }
 
     /** Returns the requests of an owner who has not joined as a participant. */
-    List<Request> restoration(Seat visitor) {
+    List<Request> restoration(Seat visitor, boolean hasMembers) {
         Stream<Request> first = visitor.hasCreatedRoom ? Stream.empty() : ownerTransfers();
-        return Stream.concat(first, restoration(visitor, List.of()).stream()).toList();
+        return Stream.concat(first, restoration(visitor, List.of(), hasMembers).stream()).toList();
     }
 
     /**
      * Returns the requests that restore the call after a successor has confirmed its first participant. Affiliations precede the
      * configuration, which can remove non-members. The requests that take rights from a sender come last. With a gap, there are none.
+     *
+     * @param hasMembers whether the successor's copy of the room has passed the {@link MemberCheck}
      */
-    List<Request> restoration(Seat first, List<Seat> participants) {
+    List<Request> restoration(Seat first, List<Seat> participants, boolean hasMembers) {
         String firstAccount = first.user.bare().toString();
         Jid sender = senderOfRequests(first);
         Map<String, String> wanted = new LinkedHashMap<>(affiliations);
+        if (hasMembers && !first.hasCreatedRoom) {
+            wanted.values().removeIf("member"::equals);
+        }
         participants.stream()
                 .filter(each -> first.hasCreatedRoom && each.affiliation.equals("member"))
                 .forEach(each -> wanted.putIfAbsent(each.user.bare().toString(), "member"));

@@ -72,7 +72,7 @@ final class EmptyRoomRestoration {
         if (answer instanceof Iq iq && !iq.isRequest() && iq.id().equals(LIFETIME_ID)) {
             record.onRoomInfo(at, iq);
         } else if (answer instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(CallReplay.ID_PREFIX)) {
-            record.onVisitAnswered(at, iq.id(), !iq.isError());
+            record.onVisitAnswered(at, iq.id(), MemberCheck.isSuccess(iq, record.settings()));
         } else if (answer instanceof Presence presence) {
             Muc.Status status = Muc.Status.of(presence);
             boolean isOwn = status.isSelfPresence() || visit.occupant().equals(presence.from());
@@ -105,6 +105,9 @@ final class EmptyRoomRestoration {
                     if (isHome || settings.owner() == null) {
                         output.accept(visit.query(STORED_ID));
                     }
+                    if (settings.owner() != null && MemberCheck.isUseful(settings, instances.pools().cluster())) {
+                        output.accept(MemberCheck.request(visit.visitor(), call, MemberCheck.ID));
+                    }
                     return settings.owner() == null ? await(List.of(STORED_ID)) : visit();
                 })
                 .thenCompose(left -> records.update(call, record -> record.endVisit(instance)));
@@ -131,7 +134,8 @@ final class EmptyRoomRestoration {
 
         List<String> required = new ArrayList<>();
         int number = 0;
-        for (CallSettings.Request request : settings.restoration(visit.seat(isCreated))) {
+        boolean hasMembers = record.visitAnswers.getOrDefault(MemberCheck.ID, false);
+        for (CallSettings.Request request : settings.restoration(visit.seat(isCreated), hasMembers)) {
             String id = CallReplay.ID_PREFIX + Long.toHexString(startNanos) + '-' + ++number;
             output.accept(Iq.of(Iq.Type.SET, request.from(), call, id, request.query()));
             if (request.isRequired()) {

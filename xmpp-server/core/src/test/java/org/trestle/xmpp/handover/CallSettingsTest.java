@@ -33,7 +33,7 @@ final class CallSettingsTest {
     private List<String> restored(String affiliation) {
         Seat visitor = new Seat(OWNER, Jid.of("staff@cb1.example.com/ann"), Instant.EPOCH);
         visitor.grantedAffiliation = "owner";
-        return settings.restoration(visitor).stream()
+        return settings.restoration(visitor, false).stream()
                 .map(request -> request.query().firstChild())
                 .filter(item -> affiliation.equals(item.attribute("affiliation")))
                 .map(item -> item.attribute("jid"))

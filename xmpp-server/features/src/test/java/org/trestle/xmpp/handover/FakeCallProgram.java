@@ -160,6 +160,16 @@ public final class FakeCallProgram {
             refuse(iq, Condition.FORBIDDEN);
             return;
         }
+        if (iq.type() == Iq.Type.GET && item != null) {
+            Element.Builder list = Element.of("query", MUC + "#admin");
+            affiliations.forEach((name, affiliation) -> {
+                if (affiliation.equals(item.attribute("affiliation"))) {
+                    list.child(Element.parse("<item xmlns='%s#admin' affiliation='%s' jid='%s@%s'/>".formatted(MUC, affiliation, name, iq.from().domain())));
+                }
+            });
+            output.accept(iq.result(list.build()));
+            return;
+        }
         if (form != null) {
             isLocked = false;
             form.children()

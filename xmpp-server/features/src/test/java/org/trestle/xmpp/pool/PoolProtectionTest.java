@@ -262,6 +262,29 @@ final class PoolProtectionTest extends PoolFixture {
         assertAnswer(eve, "", "201");
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aLargeRoomsMembersAreSentOnlyToACopyThatLacksOne(boolean isInCall, boolean isCurrent) throws Exception {
+        setHandover();
+        configure("persistentroom", "1");
+        for (int number = 0; number < 32; number++) {
+            affiliate(ann, "member" + number, "member");
+        }
+        if (!isInCall) {
+            leave(ann, "room");
+        }
+        second.room.config.putAll(first.room.config);
+        second.room.affiliations.putAll(first.room.affiliations);
+        if (!isCurrent) {
+            second.room.affiliations.put("member7", "admin");
+        }
+        first.stop();
+
+        assertAnswer(ben, "", "participant");
+        assertEquals(first.room.affiliations, second.room.affiliations);
+        assertEquals(!isCurrent, second.received.stream().anyMatch(each -> each.content().xml().contains("member9")));
+    }
+
     @Test
     void aCallWithAGapContinuesOnItsRestartedHome() throws Exception {
         setHandover();
