@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Backoff;
 import org.trestle.bridge.link.ComponentLink;
@@ -380,6 +381,14 @@ final class LocalComponentStream extends LocalStream {
 
     private Duration startTimeout() {
         return isFresh ? policy().startTimeout() : policy().startTimeoutAfterWait();
+    }
+
+    @Override
+    public void examineSocket(Consumer<Boolean> hasUnreadInput) {
+        components
+                .hasUnreadInput(channel())
+                .whenCompleteAsync(
+                        (isUnread, failure) -> hasUnreadInput.accept(Boolean.TRUE.equals(isUnread)), channel().eventLoop());
     }
 
     private void examineSocket(Invitation current) {

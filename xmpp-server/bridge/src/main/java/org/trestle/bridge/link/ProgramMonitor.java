@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +57,9 @@ public final class ProgramMonitor {
 
     private static final int MAX_UNANSWERED_PINGS = 1024;
 
+    /** The limit for a program that answers no pings. It confirms only once a second, which must not limit its rate. */
+    private static final int MAX_UNREAD_BYTES = 256 << 10;
+
     /** The connection to the program. */
     public interface Program {
         void ping(Iq request);
@@ -65,6 +69,11 @@ public final class ProgramMonitor {
 
         /** Returns how much memory the program's unconfirmed messages may take. */
         int maxUnconfirmedBytes();
+
+        /** Finds out whether input waits in the program's socket. The answer comes on the link's thread, and is false if that is unknown. */
+        default void examineSocket(Consumer<Boolean> hasUnreadInput) {
+            hasUnreadInput.accept(false);
+        }
     }
 
     /** @param stanzas the number of stanzas between the previous ping and this one */
@@ -83,6 +92,8 @@ public final class ProgramMonitor {
     private PingHabit habit = PingHabit.IGNORES;
     private boolean hasReacted;
     private boolean mustReact;
+    private boolean isExaminingSocket;
+    private boolean hadUnreadInput;
     private boolean reportsFirstAnswer;
     private long pings;
     private long lastAnswerNanos;
@@ -155,7 +166,8 @@ public final class ProgramMonitor {
 
     /** Called after a stanza has been written to the program. */
     public void delivered(Stanza stanza) {
-        if (!answersPings() && !policy.expectsPingAnswers()) {
+        if (!confirmsWithPings()) {
+            messages.add(stanza, link.delivering(), pings + 1, Math.min(MAX_UNREAD_BYTES, program.maxUnconfirmedBytes()));
             return;
         }
         messages.add(stanza, link.delivering(), pings + 1, program.maxUnconfirmedBytes());
@@ -164,6 +176,24 @@ public final class ProgramMonitor {
         if (stanzasSincePing >= stanzasPerPing() && unanswered.size() < MAX_UNANSWERED_PINGS) {
             ping();
         }
+    }
+
+    private boolean confirmsWithPings() {
+        return answersPings() || policy.expectsPingAnswers();
+    }
+
+    /** A program that answers no pings confirms its messages by reading them. The examination takes the number of a ping. */
+    private void examineSocket() {
+        isExaminingSocket = true;
+        long number = ++pings;
+        program.examineSocket(isUnread -> {
+            isExaminingSocket = false;
+            hadUnreadInput = isUnread;
+            if (!isUnread && !confirmsWithPings()) {
+                messages.confirm(number);
+                link.onConfirmed();
+            }
+        });
     }
 
     private int stanzasPerPing() {
@@ -233,6 +263,9 @@ public final class ProgramMonitor {
         }
         link.environment.timers().after(TICK, this::tick);
         pingsInSecond = 0;
+        if (!confirmsWithPings() && messages.size() > 0 && !isExaminingSocket) {
+            examineSocket();
+        }
         // Without a node, the program may be blocked by a request of its own.
         if (link.sending() == null) {
             return;
@@ -271,7 +304,6 @@ public final class ProgramMonitor {
                         || secondsSinceFirstReaction >= policy.responseTimeout().toSeconds());
         if (ignoresPings) {
             policy.onIgnoredPings();
-            messages.confirm(Long.MAX_VALUE);
         }
         return new Report(ProgramState.WORKING, ignoresPings ? PingHabit.IGNORES : null);
     }
@@ -315,6 +347,9 @@ public final class ProgramMonitor {
 
     /** Called once when the program's stream has ended, before the link finishes. */
     public void stop() {
+        if (!confirmsWithPings() && !hadUnreadInput) {
+            messages.confirm(Long.MAX_VALUE); // The program has kept up, so it has probably read its last messages too.
+        }
         returnMessages();
         if (state() != ProgramState.UNRESPONSIVE) {
             return;

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,12 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     private final Deque<Stanza> unread = new ArrayDeque<>();
     private ScriptedNodes.Socket node;
     private boolean isThrottled;
+    private boolean hasUnreadInput;
+
+    @Override
+    public void examineSocket(Consumer<Boolean> answer) {
+        answer.accept(hasUnreadInput);
+    }
 
     @Override
     public void ping(Iq request) {
@@ -275,5 +282,21 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
         answerPings();
         nodes.pass(250, node);
         assertTrue(node.take().contains("count='3'/>"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aProgramThatIgnoresPingsConfirmsByReading(boolean reads) {
+        start();
+        nodes.pass(40_000, node);
+        nodes.onReceived = monitor::delivered;
+        hasUnreadInput = !reads;
+        node.send("<message from='" + USER + "' to='" + BRIDGE + "' type='chat' id='m'/>");
+        assertTrue(node.take().contains("count='1' confirmed='0'/>"));
+
+        nodes.pass(1500, node);
+        assertEquals(reads, node.take().contains("count='1'/>"));
+        monitor.stop();
+        assertEquals(!reads, node.take().contains("id='m' type='error'"));
     }
 }
