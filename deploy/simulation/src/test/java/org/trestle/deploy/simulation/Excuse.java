@@ -22,7 +22,7 @@ enum Excuse {
     NEW_SESSION_OF_SENDER,
     /** A request went to a session that had not enabled resumption yet, and its connection broke. */
     NO_RESUMPTION_LOSS,
-    /** A message is in the archive, but a double failure, or the failure of the node that owed its offline copy, kept it there. */
+    /** A message is in the archive, but a double failure kept it there. */
     ONLY_IN_ARCHIVE,
     /** A stanza arrived, and its sender got an error which says that the outcome is unknown. */
     UNKNOWN_OUTCOME,

@@ -16,7 +16,6 @@ import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryVerdict;
 import org.trestle.deploy.history.HistoryVerdict.Finding;
-import org.trestle.deploy.simulation.cluster.ArchiveModel;
 import org.trestle.deploy.simulation.cluster.LinkObserver;
 import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.runtime.StanzaCopies;
@@ -65,7 +64,6 @@ final class Guarantee {
     private final Incidents incidents;
     private final StanzaCopies copies;
     private final LinkObserver links;
-    private final ArchiveModel archives;
     private final Map<String, Stanza> stanzas = new HashMap<>();
     private final Map<String, HistoryEvent> firstArrivals = new HashMap<>();
     private final Map<String, HistoryEvent> acknowledgements = new HashMap<>();
@@ -83,7 +81,6 @@ final class Guarantee {
         this.incidents = new Incidents(events, cluster, outages);
         this.copies = copies;
         this.links = cluster.links();
-        this.archives = cluster.archives();
         for (HistoryEvent event : events) {
             switch (event.type()) {
                 case SENDS ->
@@ -313,10 +310,7 @@ final class Guarantee {
             return Excuse.NO_RESUMPTION_LOSS;
         }
         if (stanza.isArchived()) {
-            // Only the node that has read a message stores the offline copy for a session that ends during the commit.
-            boolean lacksOfflineCopy = archives.wasArchivedWhileOffline(stanza.number)
-                    && reads.stream().anyMatch(this::hasFailed);
-            return when(hasLostReplica || lacksOfflineCopy || hasCopyInDoubleFailure(stanza), Excuse.ONLY_IN_ARCHIVE);
+            return when(hasLostReplica || hasCopyInDoubleFailure(stanza), Excuse.ONLY_IN_ARCHIVE);
         }
         if (hasLostReplica) {
             return when(incidents.isOutAfter(newest.node(), newest.micros()), Excuse.DOUBLE_FAILURE_LOSS);

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.store.ArchiveRecord;
@@ -42,8 +43,11 @@ public interface ArchivedOfflineMessageSink {
     /** Deletes the copies on disk if the archive has them all, and none is older than {@code since}. The stage does not fail. */
     CompletionStage<Void> discardOverflow(BareJid account, Instant since);
 
-    /** Commits a copy of a message that is already in the archive. */
+    /** Commits a copy of a message that is already in the archive. If that fails, the sender gets an error. */
     CompletionStage<?> add(BareJid account, Message message);
+
+    /** Notes that another node is about to {@link #add} a copy. If that node fails first, its standby does it. */
+    void expect(NodeId submitter, BareJid account, Message message);
 
     /**
      * Deletes the account's offline copies that match {@code filter}, which receives each copy's archive ID and storage

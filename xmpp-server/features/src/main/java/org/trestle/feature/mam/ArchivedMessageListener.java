@@ -18,6 +18,7 @@ import org.trestle.store.StoreOperation;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
 import org.trestle.xmpp.endpoint.ConnectedPeer;
+import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.route.CommittedMessage;
 import org.trestle.xmpp.route.RouteHooks;
@@ -58,6 +59,8 @@ final class ArchivedMessageListener implements StoreListener {
         boolean received = context.route().routeFromLog(applied);
         if (applied.isSubmittedHere()) {
             complete(applied, received);
+        } else if (!received) {
+            expectOfflineCopy(applied);
         }
     }
 
@@ -114,6 +117,15 @@ final class ArchivedMessageListener implements StoreListener {
             store.addOfflineCopy(applied.index, recipient, applied.withArchiveId(recipient));
         }
         context.storedMessages().stored(recipient, applied.message, !received || applied.isStoredOffline());
+    }
+
+    private void expectOfflineCopy(AppliedMessage applied) {
+        ArchivedOfflineMessageSink copies = context.storedMessages().offlineCopies();
+        BareJid recipient = applied.recipient();
+        NodeId submitter = applied.submitter();
+        if (copies != null && recipient != null && submitter != null) {
+            copies.expect(submitter, recipient, applied.withArchiveId(recipient));
+        }
     }
 
     private boolean deleteIfOrphaned(@Nullable BareJid account) {

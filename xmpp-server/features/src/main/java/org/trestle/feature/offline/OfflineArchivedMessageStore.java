@@ -9,10 +9,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.feature.ArchivedOfflineMessageSink;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -31,8 +34,14 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     private static final int MAX_ATTEMPTS = 3;
 
+    private static final StanzaError ONLY_ARCHIVED = StanzaError.of(
+                    StanzaError.Condition.RESOURCE_CONSTRAINT,
+                    "the message is in the recipient's archive, but the cluster could not store it for the next login")
+            .withUnknownOutcome();
+
     private final FeatureContext context;
     private final OfflineStore store;
+    private final LateCopyStandby standby;
     private final OfflineOverflowStore overflow;
     private final OfflineDelivery delivery;
 
@@ -42,6 +51,14 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
         this.context = context;
         this.store = store;
         this.delivery = delivery;
+        Cluster cluster = context.services().cluster();
+        this.standby = new LateCopyStandby(cluster, context.services().timers(), this::add);
+        context.untilClosed(cluster.directory().listen(standby));
+        context.untilClosed(cluster.tables().watch(OfflineStore.TABLE, (before, after) -> {
+            if (after != null) {
+                standby.forget(after.key());
+            }
+        }));
     }
 
     @Override
@@ -82,10 +99,25 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
     @Override
     public CompletionStage<?> add(BareJid account, Message message) {
         String id = OfflineFeature.stanzaId(message, account);
-        return id == null ? CompletableFuture.completedFuture(null) : add(account, id, copyOf(message), MAX_ATTEMPTS);
+        if (id == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return add(account, id, copyOf(message), MAX_ATTEMPTS).whenComplete((outcome, failed) -> {
+            if (failed != null && context.services().accounts().exists(account.toString())) {
+                context.router().refuse(message, ONLY_ARCHIVED, "", 0);
+            }
+        });
     }
 
-    /** Retries a commit that has had no effect. No error reaches the sender, because the message is in the archive. */
+    @Override
+    public void expect(NodeId submitter, BareJid account, Message message) {
+        String id = OfflineFeature.stanzaId(message, account);
+        if (id != null) {
+            standby.expect(submitter, account, id, message);
+        }
+    }
+
+    /** Retries a commit that has had no effect. */
     private CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage copy, int attempts) {
         return commit(account, id, copy)
                 .exceptionallyCompose(failed -> attempts == 1

@@ -173,7 +173,7 @@ public final class OfflineFeature implements Feature {
                 return;
             }
             if (failed != null && archived && copies != null) {
-                copies.add(account, message); // The archive has the message, so it can no longer be refused.
+                copies.add(account, message);
             } else if (failed != null) {
                 StanzaError error = CommitFailureStanzaErrors.isStateFull(failed) ? FULL : NOT_STORED;
                 refuse(

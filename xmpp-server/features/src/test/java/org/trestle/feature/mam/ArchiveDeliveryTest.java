@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
@@ -398,6 +399,27 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     void aFailedCommitOfALateOfflineCopyIsRetried() throws Exception {
         cluster.log().failHeld(holdLateOfflineCopy());
         alice.expectNothing();
+
+        cluster.node(2).client("bob", "b").available(0).expectMessage("late");
+    }
+
+    @Test
+    void theSenderLearnsOfALateOfflineCopyThatCannotBeCommitted() throws Exception {
+        NodeId sending = holdLateOfflineCopy();
+        for (int attempt = 0; attempt < 3; attempt++) {
+            TestCluster.awaitCondition("the copy is submitted", () -> cluster.log().held(sending) > 0);
+            cluster.log().failFirst(sending, new ClusterUnavailableException("no leader"));
+        }
+
+        assertHas("may or may not have been delivered", alice.expect());
+    }
+
+    @Test
+    void theStandbyCommitsTheLateOfflineCopyOfALostNode() throws Exception {
+        holdLateOfflineCopy();
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+        cluster.settle();
 
         cluster.node(2).client("bob", "b").available(0).expectMessage("late");
     }

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.deploy.simulation.runtime.World;
@@ -23,7 +22,6 @@ import org.trestle.store.Store;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
-import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
 /**
  * Stands in for the SQLite files of a cluster. Writes take the real path through the log to the real listeners. The model
@@ -35,7 +33,6 @@ public final class ArchiveModel {
 
     private final World world;
     private final Map<Long, List<Entry>> bySequence = new TreeMap<>();
-    private final List<Entry> archivedWhileOffline = new ArrayList<>();
 
     ArchiveModel(World world) {
         this.world = world;
@@ -46,12 +43,7 @@ public final class ArchiveModel {
         return bySequence.values().stream().flatMap(List::stream).toList();
     }
 
-    /** Returns whether a message with this number entered the archive of an account that had no available session. */
-    public boolean wasArchivedWhileOffline(String number) {
-        return archivedWhileOffline.stream().anyMatch(entry -> entry.payload.contains("<body>" + number + "<"));
-    }
-
-    private void record(CommittedStoreOperation committed, ClusterSessionDirectory directory) {
+    private void record(CommittedStoreOperation committed) {
         List<ArchiveEntry> archives;
         byte[] payload;
         if (committed.operation() instanceof StoreOperation.Append append) {
@@ -71,10 +63,6 @@ public final class ArchiveModel {
         List<Entry> earlier = bySequence.putIfAbsent(committed.sequence(), entries);
         if (earlier == null) {
             checkDate(Instant.ofEpochMilli(committed.time()));
-            entries.stream()
-                    .filter(entry ->
-                            directory.bindings(entry.owner).stream().noneMatch(SessionAvailabilityCodec::isAvailable))
-                    .forEach(archivedWhileOffline::add);
         } else if (!earlier.equals(entries)) {
             world.fail("two nodes store different records: " + earlier + " and " + entries);
         }
@@ -88,8 +76,8 @@ public final class ArchiveModel {
     }
 
     /** Returns the store of one node. */
-    Store open(Store real, ClusterSessionDirectory directory) {
-        real.listen((index, operations) -> operations.forEach(each -> record(each, directory)));
+    Store open(Store real) {
+        real.listen((index, operations) -> operations.forEach(this::record));
         return new Store() {
 
             @Override

@@ -145,7 +145,7 @@ public final class SimNode {
             }
             standby = new StandbyObserver(world, member);
             Store store =
-                    cluster.archives.open(new ReplicatedStore(records, member, timers, registry), member.directory());
+                    cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
                     member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
             callBridges = new ReplicatedCallBridgeStore(member.tables(), new SecureRandom());
