@@ -388,7 +388,8 @@ final class LocalComponentStream extends LocalStream {
         components
                 .hasUnreadInput(channel())
                 .whenCompleteAsync(
-                        (isUnread, failure) -> hasUnreadInput.accept(Boolean.TRUE.equals(isUnread)), channel().eventLoop());
+                        (isUnread, failure) -> hasUnreadInput.accept(Boolean.TRUE.equals(isUnread)),
+                        channel().eventLoop());
     }
 
     private void examineSocket(Invitation current) {

@@ -167,7 +167,8 @@ public final class ProgramMonitor {
     /** Called after a stanza has been written to the program. */
     public void delivered(Stanza stanza) {
         if (!confirmsWithPings()) {
-            messages.add(stanza, link.delivering(), pings + 1, Math.min(MAX_UNREAD_BYTES, program.maxUnconfirmedBytes()));
+            messages.add(
+                    stanza, link.delivering(), pings + 1, Math.min(MAX_UNREAD_BYTES, program.maxUnconfirmedBytes()));
             return;
         }
         messages.add(stanza, link.delivering(), pings + 1, program.maxUnconfirmedBytes());

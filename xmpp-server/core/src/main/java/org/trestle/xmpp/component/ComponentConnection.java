@@ -420,7 +420,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             unwritten.clear();
             if (unconfirmed != null) {
                 components.vanishedConnectors().onClosed(this, unconfirmed);
-            } else if (unread != null && (isAborted || (stream().wasReset() && !isInterrupted)) && !stream().endedByPeer()) {
+            } else if (unread != null
+                    && (isAborted || (stream().wasReset() && !isInterrupted))
+                    && !stream().endedByPeer()) {
                 unread.returnAll((message, error) -> context().router().refuse(message, error, "", 0));
             }
         }

@@ -124,14 +124,17 @@ final class CallReplay {
                 || !record.settings().isPersistent()
                 || record.isOpenAt(successor)
                 || record.participants().isEmpty()
-                || !MemberCheck.isUseful(record.settings(), services.instances().pools().cluster())) {
+                || !MemberCheck.isUseful(
+                        record.settings(), services.instances().pools().cluster())) {
             return false;
         }
         if (!hasRequestedMembers) {
             hasRequestedMembers = true;
             send(MemberCheck.request(owner, call, memberCheckId()));
         }
-        return !hasMembers(record) && !record.refused.contains(memberCheckId()) && !hasPassed(startNanos, MEMBER_CHECK_TIMEOUT);
+        return !hasMembers(record)
+                && !record.refused.contains(memberCheckId())
+                && !hasPassed(startNanos, MEMBER_CHECK_TIMEOUT);
     }
 
     private boolean hasMembers(CallRecord record) {
@@ -264,7 +267,8 @@ final class CallReplay {
         if (!first.user.equals(restorer)) {
             restorer = first.user;
             requiredRequests.clear();
-            for (CallSettings.Request request : record.settings().restoration(first, participants, hasMembers(record))) {
+            for (CallSettings.Request request :
+                    record.settings().restoration(first, participants, hasMembers(record))) {
                 String id = sendRequest(request.from(), request.query());
                 if (request.isRequired()) {
                     requiredRequests.add(id);

@@ -214,9 +214,7 @@ final class CallSettings {
      * member admits nobody wrongly. The record becomes incomplete instead, so the room moves only to an instance that has it in storage.
      */
     private boolean isSurplusMember(String account, String affiliation) {
-        return affiliation.equals("member")
-                && !affiliations.containsKey(account)
-                && isFullOfMembers();
+        return affiliation.equals("member") && !affiliations.containsKey(account) && isFullOfMembers();
     }
 
     boolean isFullOfMembers() {
@@ -224,7 +222,9 @@ final class CallSettings {
     }
 
     List<String> members() {
-        return affiliations.keySet().stream().filter(each -> "member".equals(affiliations.get(each))).toList();
+        return affiliations.keySet().stream()
+                .filter(each -> "member".equals(affiliations.get(each)))
+                .toList();
     }
 
     private int rankOf(Jid user) {
@@ -341,7 +341,8 @@ final class CallSettings {
     /** Returns the requests of an owner who has not joined as a participant. */
     List<Request> restoration(Seat visitor, boolean hasMembers) {
         Stream<Request> first = visitor.hasCreatedRoom ? Stream.empty() : ownerTransfers();
-        return Stream.concat(first, restoration(visitor, List.of(), hasMembers).stream()).toList();
+        return Stream.concat(first, restoration(visitor, List.of(), hasMembers).stream())
+                .toList();
     }
 
     /**

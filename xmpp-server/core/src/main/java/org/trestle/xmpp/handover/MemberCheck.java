@@ -30,8 +30,14 @@ final class MemberCheck {
     }
 
     static Iq request(Jid owner, Jid call, String id) {
-        Element item = Element.of("item", Muc.ADMIN).attribute("affiliation", "member").build();
-        return Iq.of(Iq.Type.GET, owner, call, id, Element.of("query", Muc.ADMIN).child(item).build());
+        Element item =
+                Element.of("item", Muc.ADMIN).attribute("affiliation", "member").build();
+        return Iq.of(
+                Iq.Type.GET,
+                owner,
+                call,
+                id,
+                Element.of("query", Muc.ADMIN).child(item).build());
     }
 
     /** Returns whether an answer to a request of a restoration is a success. A list of members is one if it lacks none. */

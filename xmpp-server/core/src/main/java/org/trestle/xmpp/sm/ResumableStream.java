@@ -267,7 +267,9 @@ public final class ResumableStream implements StreamManagementOperations, Inboun
 
     private boolean writeUncounted(Stanza stanza, boolean copy, StanzaOrigin origin) {
         boolean isAccepted = session.stream().send(stanza);
-        if (!hasReacted && (awaitingBindingBytes > MAX_BYTES_BEFORE_REACTION || context.nanos() - createdNanos > REACTION_TIME.toNanos())) {
+        if (!hasReacted
+                && (awaitingBindingBytes > MAX_BYTES_BEFORE_REACTION
+                        || context.nanos() - createdNanos > REACTION_TIME.toNanos())) {
             onClientReacted();
         }
         if (isAccepted && (lacksBindResult() || (!hasReacted && stanza instanceof Message))) {

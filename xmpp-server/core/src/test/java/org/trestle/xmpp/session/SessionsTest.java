@@ -25,6 +25,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
@@ -154,6 +155,8 @@ final class SessionsTest {
             for (int i = 0; i < 20; i++) {
                 alice.expectMessage(round + "." + i);
             }
+            // A client that has never sent anything would get its messages again.
+            alice.send(Iq.of(Iq.Type.RESULT, null, null, "first")).on(() -> true);
             if (round % 3 == 0) {
                 alice.breakConnection();
             }

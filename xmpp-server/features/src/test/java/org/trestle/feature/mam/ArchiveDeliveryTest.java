@@ -407,7 +407,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     void theSenderLearnsOfALateOfflineCopyThatCannotBeCommitted() throws Exception {
         NodeId sending = holdLateOfflineCopy();
         for (int attempt = 0; attempt < 3; attempt++) {
-            TestCluster.awaitCondition("the copy is submitted", () -> cluster.log().held(sending) > 0);
+            TestCluster.awaitCondition(
+                    "the copy is submitted", () -> cluster.log().held(sending) > 0);
             cluster.log().failFirst(sending, new ClusterUnavailableException("no leader"));
         }
 

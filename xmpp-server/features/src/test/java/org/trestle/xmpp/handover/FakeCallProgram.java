@@ -164,7 +164,8 @@ public final class FakeCallProgram {
             Element.Builder list = Element.of("query", MUC + "#admin");
             affiliations.forEach((name, affiliation) -> {
                 if (affiliation.equals(item.attribute("affiliation"))) {
-                    list.child(Element.parse("<item xmlns='%s#admin' affiliation='%s' jid='%s@%s'/>".formatted(MUC, affiliation, name, iq.from().domain())));
+                    list.child(Element.parse("<item xmlns='%s#admin' affiliation='%s' jid='%s@%s'/>"
+                            .formatted(MUC, affiliation, name, iq.from().domain())));
                 }
             });
             output.accept(iq.result(list.build()));

@@ -282,7 +282,9 @@ final class PoolProtectionTest extends PoolFixture {
 
         assertAnswer(ben, "", "participant");
         assertEquals(first.room.affiliations, second.room.affiliations);
-        assertEquals(!isCurrent, second.received.stream().anyMatch(each -> each.content().xml().contains("member9")));
+        assertEquals(
+                !isCurrent,
+                second.received.stream().anyMatch(each -> each.content().xml().contains("member9")));
     }
 
     @Test

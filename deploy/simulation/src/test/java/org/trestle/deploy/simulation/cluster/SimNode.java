@@ -144,8 +144,7 @@ public final class SimNode {
                 return;
             }
             standby = new StandbyObserver(world, member);
-            Store store =
-                    cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
+            Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
                     member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
             callBridges = new ReplicatedCallBridgeStore(member.tables(), new SecureRandom());
