@@ -31,9 +31,10 @@ final class SystemdContainer implements AutoCloseable {
         return start(log, Stream.of(disk.toString(), "--private-network"));
     }
 
-    /** Boots the container in an existing network namespace. */
+    /** Boots the container in an existing network namespace, in which it may add addresses, as keepalived does. */
     static @Nullable SystemdContainer boot(Path disk, Path log, Path namespace) throws IOException {
-        return start(log, Stream.of(disk.toString(), "--network-namespace-path=" + namespace));
+        return start(
+                log, Stream.of(disk.toString(), "--network-namespace-path=" + namespace, "--capability=CAP_NET_ADMIN"));
     }
 
     /** Boots a container whose systemd can apply CPU weights, with options of systemd-nspawn. It shares the test's loopback. */
