@@ -169,10 +169,12 @@ final class CompanyDayIT {
     private Meeting addSpace(int number, String options) {
         String callId = String.valueOf(700_000 + number);
         String oldLink = link(command("space add Meeting" + number + " --call-id " + callId + " " + options));
+        // A new link would otherwise come with a random passcode.
+        String passcode = options.contains("--passcode") ? options : "--passcode none";
         return new Meeting(
                 callId,
                 oldLink,
-                link(command("space set " + callId + " --new-link")),
+                link(command("space set " + callId + " --new-link " + passcode)),
                 staff.get(number),
                 new CopyOnWriteArrayList<>());
     }
