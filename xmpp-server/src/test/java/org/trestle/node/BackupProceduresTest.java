@@ -276,6 +276,7 @@ final class BackupProceduresTest {
 
         assertEquals(List.of(UnfinishedRestoreAlarms.RESTORE_UNFINISHED), alarms());
         assertContains("that an unfinished restore", run(3, "backup snapshot morning"));
+        assertContains("restore of this backup is unfinished", run(1, "backup rollback night --force"));
         assertContains("continuing the interrupted restore", run(0, "backup restore night"));
         assertEquals(SAVED, section.notes);
         assertEquals(List.of(), alarms());

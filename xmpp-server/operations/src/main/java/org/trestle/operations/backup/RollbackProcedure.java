@@ -90,6 +90,14 @@ final class RollbackProcedure {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         BackupManifest contents = file.summary().contents();
         String time = BackupCheckResult.time(contents.createdAt());
+        RestoreProgressStore.Progress restore = progress.restore();
+        if (restore != null
+                && restore.backup().equals(contents.id())
+                && restore.stage() != RestoreProgressStore.Stage.DONE) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the restore of this backup is unfinished, and a rollback would not load the missing data. Repeat \"backup restore\" first. Nothing was changed");
+        }
         TablesSnapshot now = cluster.tables().image();
         RollbackPreview preview = preview(now, file);
         LockoutFilter lockouts = new LockoutFilter(
