@@ -324,9 +324,10 @@ final class FloatingAddressIT {
                 .sum();
     }
 
+    /** A connection that has ended after its address has left the node stays recorded for two minutes. */
     private void awaitRecorded(int node, long count) {
         Await.untilTrue(
-                Await.TIMEOUT,
+                Await.TIMEOUT.plusMinutes(2),
                 () -> "node " + node + " has " + count + " records, not " + metric(node, "floating_connections"),
                 () -> metric(node, "floating_connections") == count);
     }
