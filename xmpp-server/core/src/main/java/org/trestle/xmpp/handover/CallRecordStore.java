@@ -73,6 +73,7 @@ public final class CallRecordStore {
         CallRecord record = decode(List.of(row), Instant.EPOCH).get(0);
         record.attachToHome(instance -> "");
         record.settings().isCreationSeen &= !record.settings().isProtected();
+        record.settings().lacksOnlyMembers = false;
         return new Row(TABLE, row.key(), FORMAT.write(record::write), row.version());
     }
 

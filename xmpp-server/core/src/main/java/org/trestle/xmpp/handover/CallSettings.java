@@ -46,6 +46,8 @@ final class CallSettings {
 
     /** Whether the room was created while the cluster watched, so that it has no earlier settings. */
     boolean isCreationSeen;
+    /** Whether the record was complete until it had no room for a member, so that it still has all admins and owners. */
+    boolean lacksOnlyMembers;
     /** Whether a change may be missing. */
     boolean hasGaps;
     /** Whether the room has left the locked state in which it may have been created. */
@@ -181,8 +183,10 @@ final class CallSettings {
             if (!affiliation.isEmpty() && takesEffect(rank, user, affiliation, isConfirmed)) {
                 editor = sender.toString();
                 hasGaps |= user == null;
-                if (user != null && isSurplusMember(user.bare().toString(), affiliation)) {
-                    isCreationSeen = false;
+                // In a room whose admins are unknown, a new member may be a demoted admin.
+                boolean knowsAdmins = isCreationSeen || lacksOnlyMembers;
+                if (user != null && knowsAdmins && isSurplusMember(user.bare().toString(), affiliation)) {
+                    omitMember();
                 } else if (user != null) {
                     setAffiliation(user.bare().toString(), affiliation);
                     requested.add(user.bare().toString());
@@ -215,6 +219,11 @@ final class CallSettings {
      */
     private boolean isSurplusMember(String account, String affiliation) {
         return affiliation.equals("member") && !affiliations.containsKey(account) && isFullOfMembers();
+    }
+
+    private void omitMember() {
+        lacksOnlyMembers |= isCreationSeen;
+        isCreationSeen = false;
     }
 
     boolean isFullOfMembers() {
@@ -264,7 +273,9 @@ final class CallSettings {
         boolean isKnown = affiliations.containsKey(account);
         boolean isNewMember = keepsMembers && !isKnown && affiliation.equals("member");
         if (isNewMember && isSurplusMember(account, affiliation)) {
-            isCreationSeen &= !isOn(MEMBERS_ONLY);
+            if (isOn(MEMBERS_ONLY)) {
+                omitMember();
+            }
         } else if (isNewMember
                 || Muc.rank(affiliation) > 0
                 || affiliation.equals("outcast")
@@ -461,12 +472,16 @@ final class CallSettings {
         out.writeBoolean(isTemporary);
         writeTexts(out, formerOwners);
         out.writeUTF(inquirer);
+        if (lacksOnlyMembers) {
+            out.writeBoolean(true);
+        }
     }
 
     void readHints(DataInputStream in) throws IOException {
         isTemporary = in.readBoolean();
         readTexts(in, formerOwners);
         inquirer = in.readUTF();
+        lacksOnlyMembers = in.available() > 0 && in.readBoolean();
     }
 
     static void writeTexts(DataOutputStream out, Collection<String> texts) throws IOException {

@@ -4,6 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -61,6 +66,26 @@ final class CallSettingsTest {
         assertTrue(restored("member").contains(account(0)));
         assertEquals(500, restored("none").size());
         assertEquals(List.of(account(2999)), restored("outcast"));
+    }
+
+    @Test
+    void aNewMemberOfARoomWithUnknownAdminsIsRecordedBecauseItMayBeADemotion() {
+        settings.isCreationSeen = false;
+        set("member", 0, 1500);
+
+        assertTrue(restored("member").contains(account(1499)));
+    }
+
+    @Test
+    void aRecordThatOmitsMembersStillDoesSoAfterItWasStored() throws IOException {
+        set("member", 0, 1500);
+        ByteArrayOutputStream row = new ByteArrayOutputStream();
+        settings.writeHints(new DataOutputStream(row));
+
+        CallSettings read = new CallSettings();
+        read.readHints(new DataInputStream(new ByteArrayInputStream(row.toByteArray())));
+
+        assertTrue(read.lacksOnlyMembers);
     }
 
     @Test
