@@ -187,6 +187,27 @@ public final class ComponentLink extends FailoverLink {
             addresses().stream().limit(CONNECTIONS).forEach(this::connectIfDue);
         }
         closeSurplus();
+        receiveFromAnotherHost();
+    }
+
+    /**
+     * The node that delivers returns the unconfirmed messages if the connector vanishes, so the two must not share a host. The
+     * cluster delivers to the newest connection. If that is the local one, the link replaces the other.
+     */
+    private void receiveFromAnotherHost() {
+        NodeConnection other = sending();
+        if (other == null
+                || !isTransparent()
+                || !isOpen()
+                || connections.size() != CONNECTIONS
+                || now() - newestSinceNanos <= FAILOVER_TIMEOUT.toNanos()
+                || !connections.stream().allMatch(ComponentLink::isResponsive)) {
+            return;
+        }
+        if (active(other).isOnThisHost() && !other.isOnThisHost()) {
+            log.info("leaving {} for a new connection, so that a node on another host delivers", other.node());
+            other.leave();
+        }
     }
 
     /** The calls of the packaged bridge move elsewhere when it is lost, so the cluster must not wait for it. */

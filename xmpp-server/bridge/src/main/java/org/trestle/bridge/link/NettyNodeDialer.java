@@ -15,6 +15,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -149,6 +150,16 @@ public final class NettyNodeDialer implements NodeDialer {
                 isVerified = true;
                 isClusterMember = trust.onHandshake(node, verifier, chain);
             }
+        }
+
+        /** A connection to one of the host's own addresses has that address as its source too. */
+        @Override
+        public boolean isOnThisHost() {
+            return channel != null
+                    && channel.localAddress() instanceof InetSocketAddress local
+                    && channel.remoteAddress() instanceof InetSocketAddress remote
+                    && (remote.getAddress().isLoopbackAddress()
+                            || remote.getAddress().equals(local.getAddress()));
         }
 
         @Override

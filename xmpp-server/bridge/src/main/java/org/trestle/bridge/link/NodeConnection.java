@@ -145,6 +145,10 @@ abstract class NodeConnection implements NodeSocket.Listener {
         close(CLOSED_HERE);
     }
 
+    final boolean isOnThisHost() {
+        return socket != null && socket.isOnThisHost();
+    }
+
     /** Closes the connection without ending the stream, so that the node keeps the stanzas for this peer. */
     final void close(String reason) {
         if (!closed) {

@@ -27,6 +27,11 @@ public interface NodeSocket {
     /** Returns whether the server has proved that it is a member of the cluster. It can be asked after the close. */
     boolean isClusterMember();
 
+    /** Returns whether the node is known to run on this host. */
+    default boolean isOnThisHost() {
+        return false;
+    }
+
     /** Pauses or resumes reading. */
     void reading(boolean on);
 

@@ -71,6 +71,31 @@ final class ComponentLinkTest {
         assertEquals("c", link.status().activeNode().host());
     }
 
+    @Test
+    void aNodeOnAnotherHostDeliversInPlaceOfTheLocalOne() {
+        connect();
+        b.isOnThisHost = true;
+        send("one");
+        nodes.pass(3500, a, b);
+        assertTrue(a.closed);
+        assertTrue(ids(b).contains("one"));
+        b.send("<iq type='result' id='sequence-1'/>");
+
+        Socket c = accept("c");
+        nodes.pass(4000, b, c);
+        assertFalse(b.closed || c.closed);
+        assertEquals("c", link.status().activeNode().host());
+    }
+
+    @Test
+    void theConnectionsStayIfAllNodesAreOnThisHost() {
+        connect();
+        a.isOnThisHost = true;
+        b.isOnThisHost = true;
+        nodes.pass(4000, a, b);
+        assertFalse(a.closed || b.closed);
+    }
+
     private void send(String id, Element... content) {
         assertTrue(link.send(Iq.of(Iq.Type.SET, BRIDGE, Jid.of("bob@example.com/desk"), id, content)));
     }

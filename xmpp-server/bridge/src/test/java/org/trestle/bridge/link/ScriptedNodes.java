@@ -43,6 +43,7 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
         final NodeSocket.Listener link;
         private final StringBuilder written = new StringBuilder();
         boolean isMember = true;
+        boolean isOnThisHost;
         boolean secured;
         boolean closed;
         boolean aborted;
@@ -76,6 +77,11 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
         @Override
         public boolean isClusterMember() {
             return isMember;
+        }
+
+        @Override
+        public boolean isOnThisHost() {
+            return isOnThisHost;
         }
 
         @Override
