@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.testing.Repository;
@@ -22,6 +23,10 @@ final class ManualVersionsTest {
             Repository.file("CHANGELOG.md"),
             Repository.file("docs/reference/versions.md"),
             Repository.file("docs/how-to/drain-and-upgrade.md"));
+
+    /** The changelog has sections only for later releases than these. */
+    private static final List<String> RELEASES_WITHOUT_SECTION =
+            List.of("1.5.0", "1.4.0", "1.3.0", "1.2.0", "1.1.0", "1.0.0", "0.3.0", "0.2.0", "0.1.0");
 
     private static final Pattern RELEASE_HEADING = Pattern.compile("(?m)^## (\\d+\\.\\d+\\.\\d+) (.*)");
 
@@ -55,9 +60,10 @@ final class ManualVersionsTest {
 
     @Test
     void noPageNamesAnEarlierRelease() throws IOException {
-        List<String> releases =
-                releases().stream().map(heading -> heading.group(1)).toList();
-        assertTrue(releases.contains("1.0.0"), releases::toString);
+        List<String> releases = Stream.concat(
+                        releases().stream().map(heading -> heading.group(1)), RELEASES_WITHOUT_SECTION.stream())
+                .toList();
+        assertTrue(releases.contains("1.6.0"), releases::toString);
         assertTrue(
                 Files.readString(Repository.file("pom.xml")).contains("\n  <version>" + releases.get(0) + "<"),
                 "the changelog begins with the present version");
