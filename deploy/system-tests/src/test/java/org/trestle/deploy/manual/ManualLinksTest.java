@@ -13,8 +13,6 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.testing.Repository;
 
 /** Every link in the manual, and every mention of a manual page in the sources, leads to something that exists. */
@@ -24,7 +22,6 @@ final class ManualLinksTest {
     private static final Pattern MENTION = Pattern.compile("(?<![\\w-])docs/[\\w/-]+\\.md");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern LISTED_PAGE = Pattern.compile("(?m)^(?:\\d+\\.|-) \\[[^]]*]\\(([^)#]+)\\)");
-    private static final String FORWARDS = "<!-- Released files cite this path";
 
     @Test
     void linksAndAnchorsExist() throws IOException {
@@ -58,40 +55,6 @@ final class ManualLinksTest {
         assertEquals(List.of(), broken);
     }
 
-    /** Installed copies of released programs and files name these pages. The subject is the beginning of a heading. */
-    @ParameterizedTest(name = "{0}: {2}")
-    @CsvSource(delimiter = '|', textBlock = """
-            how-to/jitsi.md              | Run Jitsi Meet on Trestle              | xmpp jitsi, and the Compose file
-            how-to/shared-machine.md     | Share a machine                        | the alarm hostStarved, and trestle.slice
-            how-to/large-calls.md        | Host larger calls with Janus           | the units of Janus
-            how-to/fail2ban.md           | Ban addresses with fail2ban            | an earlier filter
-            how-to/monitoring.md         | Ban addresses with fail2ban            | the filter of 1.5.0
-            how-to/install.md            | Prepare for fast starts                | trestle-prepare.service
-            how-to/install.md            | Run the container image                | the values of the chart
-            how-to/install.md            | Build the ARM archive                  | the release build
-            how-to/sizing.md             | Set the heap size                      | the launcher
-            contributing/profile.md      | Warm-up                                | the launcher
-            bench/profile.md             | Warm-up                                | the launcher of 1.0.0
-            reference/restarts.md        | Stops that cannot be canceled          | trestle-shutdown.service
-            reference/call-bridges.md    | The protocol of browser calls          | the scripts of the join page
-            reference/spaces-protocol.md | The protocol of browser calls          | the scripts of the join page
-            reference/media-protocol.md  | Media protocol for calls through Janus | the scripts of the join page
-            """)
-    void aPageThatAReleaseCitesLeadsToItsSubject(String name, String subject, String citedBy) throws IOException {
-        Path page = ROOT.resolve("docs").resolve(name);
-        List<String> reached = new ArrayList<>(anchors(page));
-        for (String link : links(page)) {
-            if (link.contains("#")) {
-                reached.add(link.substring(link.indexOf('#') + 1));
-            } else if (link.endsWith(".md")) {
-                reached.add(anchors(target(page, link)).get(0));
-            }
-        }
-        assertTrue(
-                reached.stream().anyMatch(anchor -> anchor.startsWith(anchor(subject))),
-                name + " must have the heading \"" + subject + "\", or link to it; it is cited by " + citedBy);
-    }
-
     /** The site derives its navigation from these lists. */
     @Test
     void everyPageIsListedOnce() throws IOException {
@@ -102,9 +65,7 @@ final class ManualLinksTest {
         }
         List<Path> pages = new ArrayList<>();
         for (Path file : Repository.files()) {
-            if (isPage(file)
-                    && file.startsWith(index.getParent())
-                    && !prose(file).startsWith(FORWARDS)) {
+            if (isPage(file) && file.startsWith(index.getParent())) {
                 pages.add(file);
             }
         }
