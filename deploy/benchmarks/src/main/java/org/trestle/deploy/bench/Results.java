@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.DoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +43,27 @@ public final class Results {
             return samples.getOrDefault(server, List.of()).stream()
                     .mapToDouble(Workload.Sample::value)
                     .summaryStatistics();
+        }
+
+        /** Returns the median and the range of the server's samples, or their total for a rare event. A failure is always shown. */
+        public String summary(String server) {
+            Workload.Sample median = median(server);
+            String reason = failures.get(server);
+            if (median == null) {
+                return reason == null ? "" : "not measured: " + reason;
+            }
+            DoubleSummaryStatistics all = statistics(server);
+            String figure = ResultUnits.isTotal(unit)
+                    ? Long.toString(Math.round(all.getSum()))
+                    : format(median.value())
+                            + (all.getCount() < 2
+                                    ? ""
+                                    : " (" + format(all.getMin()) + " to " + format(all.getMax()) + ")");
+            return reason == null ? figure : figure + "; a sample failed: " + reason;
+        }
+
+        private String format(double value) {
+            return ResultUnits.isCount(unit) ? Long.toString(Math.round(value)) : number(value);
         }
 
         private Row(String title, String unit, List<PerformanceTarget> targets) {
@@ -232,26 +252,13 @@ public final class Results {
 
     private static String cell(Row row, String server) {
         Workload.Sample median = row.median(server);
-        if (median == null) {
-            String reason = row.failures().get(server);
-            return reason == null ? "" : "not measured: " + reason;
-        }
-        if (ResultUnits.isTotal(row.unit())) {
+        if (median != null && ResultUnits.isTotal(row.unit())) {
             List<String> runs = row.samples().getOrDefault(server, List.of()).stream()
                     .map(sample -> (Math.round(sample.value()) + " " + sample.note()).strip())
                     .toList();
-            return Math.round(row.statistics(server).getSum()) + " in total<br>by sample: " + String.join(", ", runs);
+            return row.summary(server) + " in total<br>by sample: " + String.join(", ", runs);
         }
-        List<Double> values = row.samples().getOrDefault(server, List.of()).stream()
-                .map(Workload.Sample::value)
-                .sorted()
-                .toList();
-        DoubleFunction<String> format =
-                ResultUnits.isCount(row.unit()) ? count -> Long.toString(Math.round(count)) : Results::number;
-        String range = values.size() < 2
-                ? ""
-                : " (" + format.apply(values.get(0)) + " to " + format.apply(values.get(values.size() - 1)) + ")";
-        return format.apply(median.value()) + range + (median.note().isEmpty() ? "" : "<br>" + median.note());
+        return row.summary(server) + (median == null || median.note().isEmpty() ? "" : "<br>" + median.note());
     }
 
     /**

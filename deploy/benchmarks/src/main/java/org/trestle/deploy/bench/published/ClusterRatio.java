@@ -11,13 +11,11 @@ import org.trestle.deploy.bench.server.EjabberdCluster;
 /** The ratios of Trestle's median to that of the ejabberd cluster in the same run. Lower values are better. */
 enum ClusterRatio {
     CONNECTOR_MESSAGE(PublishedWorkload.BRIDGE, THROUGH_CONNECTOR + ResultUnits.BRIDGE_MESSAGE),
-    CONNECTOR_REQUEST(PublishedWorkload.BRIDGE, THROUGH_CONNECTOR + ResultUnits.BRIDGE_REQUEST),
     SATURATED_CHAT(PublishedWorkload.CHAT, ResultUnits.SATURATED),
     LIGHT_CHAT(PublishedWorkload.CHAT, ResultUnits.LIGHT_CPU),
     WARM_STORM(PublishedWorkload.FAILOVER, ResultUnits.WARM_STORM),
     YOUNG_STORM(PublishedWorkload.FAILOVER, ResultUnits.STORM),
-    CHAT_MEMORY(PublishedWorkload.CHAT, ResultUnits.MEMORY),
-    MEETING_MEMORY(PublishedWorkload.MEETINGS, ResultUnits.MEMORY);
+    CHAT_MEMORY(PublishedWorkload.CHAT, ResultUnits.MEMORY);
 
     private final PublishedWorkload workload;
     private final String unit;

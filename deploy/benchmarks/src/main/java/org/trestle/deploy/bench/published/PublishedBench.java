@@ -153,7 +153,8 @@ public final class PublishedBench {
         if (results.servers().contains(baselineName)) {
             results.note(BASELINE, baselineName);
         }
-        System.out.println("\n" + results.table() + PublishedPages.comparisonWithBaseline(results));
+        System.out.println("\n" + results.table() + PublishedPages.comparisonWithBaseline(results)
+                + (workload == PublishedWorkload.PAIRED ? PairedControls.warning(results) : ""));
         String trestle = PublishedPages.trestle(results);
         if (results.rows().stream().allMatch(row -> row.median(trestle) == null)) {
             System.out.println("bench: the earlier results stay; to try again, use --only " + workload.id());

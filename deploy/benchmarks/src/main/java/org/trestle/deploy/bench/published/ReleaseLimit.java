@@ -109,7 +109,7 @@ enum ReleaseLimit {
         this.units = List.of(units);
     }
 
-    /** Returns the Markdown table of all limits. Those of the measured workloads link to the result page. */
+    /** Returns the Markdown table of all limits. Those of the measured workloads link to their results. */
     static String table(Set<PublishedWorkload> measured) {
         return "| Measurement | At most |\n|---|---|\n"
                 + Stream.of(values())
@@ -134,7 +134,8 @@ enum ReleaseLimit {
     private String row(boolean isMeasured) {
         String section =
                 workload.title.toLowerCase(Locale.ROOT).replace(",", "").replace(' ', '-');
-        return "| " + (isMeasured ? "[" + label + "](../bench/results.md#" + section + ")" : label) + " | "
+        String results = workload.needsBaseline() ? workload.id() + ".tsv" : "results.md#" + section;
+        return "| " + (isMeasured ? "[" + label + "](../bench/" + results + ")" : label) + " | "
                 + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString() + symbol + " |\n";
     }
 

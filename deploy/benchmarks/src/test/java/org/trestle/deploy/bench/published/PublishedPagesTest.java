@@ -96,33 +96,28 @@ final class PublishedPagesTest {
 
         assertEquals(!passes, pages.page().contains("each paired load"), pages.page());
         assertEquals(!passes, pages.page().contains("each paired load: **inconclusive**"), pages.page());
-        assertEquals(!passes, pages.page().contains("This run is inconclusive"));
     }
 
     @Test
-    void aGoalIsARatioOfMediansOrTheWorstOverload(@TempDir Path checkout) throws IOException {
-        String bridge = pagesWith(checkout.resolve("bridge"), PublishedWorkload.BRIDGE, """
-                workload|Call bridge|CPU µs/message to a client
-                sample|Trestle|1
-                sample|ejabberd, three nodes|100
-                workload|Call bridge|through a connector, CPU µs/message to a client
-                sample|Trestle|11
-                sample|Trestle|15
-                sample|Trestle|30
-                workload|Call bridge|through a connector, CPU µs/IQ round trip
-                sample|Trestle|1
-                """)
-                .page();
-        assertTrue(bridge.contains("message through a connector | 0.15 | 0.15 | [met]"), bridge);
-        assertTrue(bridge.contains("request through a connector |  | 0.35 | [not measured]"), bridge);
-        String overload = pagesWith(checkout.resolve("overload"), PublishedWorkload.STRESS, """
-                workload|Overload|throughput in % below the peak
-                sample|Trestle|5
-                sample|Trestle|21
-                sample|Trestle|6
-                """)
-                .page();
-        assertTrue(overload.contains("below the peak | 21.0 | 20 | [**missed**]"), overload);
+    void theResultPageHasRangesAndFailuresButNoNotesOrEarlierRelease(@TempDir Path checkout) throws IOException {
+        String page = pagesWithOnly(checkout, """
+                fact|baseline|Trestle 0.3.0
+                server|Trestle 0.3.0
+                server|Trestle|0.4.0
+                server|ejabberd
+                workload|Chat|saturated, CPU µs/message
+                sample|Trestle 0.3.0|100
+                sample|Trestle|300|a note
+                sample|Trestle|110|a note
+                sample|Trestle|150|a note
+                sample|ejabberd|420
+                failed|ejabberd|a timeout
+                """).page();
+        assertTrue(page.endsWith("""
+                |  | Trestle 0.4.0 | ejabberd |
+                |---|---|---|
+                | Saturated, CPU µs/message | 150 (110 to 300) | 420; a sample failed: a timeout |
+                """), page);
     }
 
     @Test
@@ -165,7 +160,9 @@ final class PublishedPagesTest {
 
         String chat = "0.08× the CPU time at saturation, (not measured) at light load, and **1.5×** the memory.";
         assertTrue(pages.readme().contains(chat), pages.readme());
-        assertTrue(pages.page().contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), pages.page());
+        String change = PublishedPages.comparisonWithBaseline(
+                BenchmarkRunner.read(checkout.resolve(PublishedPages.RESULTS), "chat"));
+        assertTrue(change.contains("Trestle 0.3.0, the CPU time per message differs by +110.0 %"), change);
     }
 
     @Test
@@ -274,11 +271,10 @@ final class PublishedPagesTest {
                 sample|Trestle|0|of 10
                 sample|Trestle|7|of 12
                 sample|Trestle|1|of 11
+                workload|Drain|messages lost
+                sample|Trestle|0|of 10
                 """).page();
-        assertTrue(
-                page.contains(
-                        "pause in seconds | 1.00 |\n| Crash, messages lost | 8 in total<br>by sample: 0 of 10, 7 of 12, 1 of 11 |"),
-                page);
+        assertTrue(page.contains("| Messages lost |\n|---|---|---|\n| Crash | 1.00 | 8 |\n| Drain |  | 0 |\n"), page);
     }
 
     private static String readmeWith(Path checkout, PublishedWorkload workload, String results) throws IOException {
