@@ -55,6 +55,7 @@
     <babbler.version>0.8.2</babbler.version>
     <blockhound.version>1.0.18.RELEASE</blockhound.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -348,6 +349,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

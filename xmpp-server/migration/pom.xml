@@ -55,6 +55,10 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.trestle</groupId>
       <artifactId>base</artifactId>
       <type>test-jar</type>

@@ -207,7 +207,7 @@ final class ReferencePagesTest {
                 `5 min`, sizes like `256 KiB`, and lists like `["a", "b"]`; `null` means that the option is not set. Settings that the whole
                 cluster shares are changed with [commands](commands.md) or a [settings file](settings.md) instead.
 
-                The file may be in UTF-8 or UTF-16, with any line endings. Flags are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`.
+                The file may be in UTF-8, or in UTF-16 with a byte order mark, and may have any line endings. Flags are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`.
                 The letter case of flags and units does not matter. Enclose a value in double quotes if it contains a character such as `:`, `@`
                 or `#`. The same rules apply to included files and to the file of a standalone relay. Each option below is shown with its default.
                 """);

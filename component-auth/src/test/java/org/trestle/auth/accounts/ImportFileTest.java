@@ -52,7 +52,8 @@ final class ImportFileTest {
                         .append(pick(random, "", end, separator + separator + end));
             }
             Charset encoding = random.nextBoolean() ? StandardCharsets.UTF_8 : StandardCharsets.UTF_16LE;
-            byte[] file = (pick(random, "", "\uFEFF") + text).getBytes(encoding);
+            byte[] file = ((encoding.equals(StandardCharsets.UTF_8) ? pick(random, "", "\uFEFF") : "\uFEFF") + text)
+                    .getBytes(encoding);
             ImportFile read = ImportFile.read(file, DOMAINS);
             assertEquals(List.of(), read.errors(), text.toString());
             assertEquals(

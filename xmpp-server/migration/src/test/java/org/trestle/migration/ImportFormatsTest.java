@@ -275,13 +275,25 @@ final class ImportFormatsTest {
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE"})
     void everyUnicodeEncodingIsReadWhateverTheFileDeclares(String encoding) throws Exception {
         Charset charset = Charset.forName(encoding);
-        for (String mark : encoding.startsWith("UTF-32") ? List.of("\uFEFF") : List.of("\uFEFF", "")) {
-            for (String declared : List.of("UTF-8", "UTF-16")) {
-                files.put("wide.xml", (mark + XML.replace("?>", " encoding='" + declared + "'?>")).getBytes(charset));
-                assertEquals(EXPECTED, read("wide.xml"), declared);
+        for (String declared : List.of("UTF-8", "UTF-16")) {
+            files.put("wide.xml", ("\uFEFF" + XML.replace("?>", " encoding='" + declared + "'?>")).getBytes(charset));
+            assertEquals(EXPECTED, read("wide.xml"), declared);
+        }
+        files.put("wide.txt", ("\uFEFF" + DUMP).getBytes(charset));
+        assertEquals(EXPECTED, read("wide.txt"));
+    }
+
+    @Test
+    void aFileWithoutAMarkIsUtf8UnlessItDeclaresAnotherEncoding() throws Exception {
+        files.put("latin.xml", XML.replace("?>", " encoding='ISO-8859-1'?>").getBytes(StandardCharsets.ISO_8859_1));
+        assertEquals(EXPECTED, read("latin.xml"));
+        files.put("converted.xml", XML.replace("?>", " encoding='UTF-16'?>").getBytes(StandardCharsets.UTF_8));
+        assertDamaged("converted.xml", "correct the encoding in its XML declaration");
+        for (Charset charset : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+            for (String text : List.of(XML, DUMP)) {
+                files.put("wide", text.getBytes(charset));
+                assertDamaged("wide", "UTF-16 needs a byte order mark");
             }
-            files.put("wide.txt", (mark + DUMP).getBytes(charset));
-            assertEquals(EXPECTED, read("wide.txt"));
         }
     }
 

@@ -134,6 +134,9 @@ public final class SshCommands {
         String text = String.join(" ", words);
         if (words.size() == 1 && text.indexOf(' ') < 0) {
             text = TextDecoder.decode(request.terminal().file(text)).strip();
+            if (text.contains("\0")) {
+                throw new ConsoleException("the file is not UTF-8; " + TextDecoder.ADVICE);
+            }
         }
         List<String> keys = new ArrayList<>(dependencies.access().keys(name));
         List<String> messages = new ArrayList<>();

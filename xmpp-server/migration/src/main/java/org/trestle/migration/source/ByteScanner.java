@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.IntPredicate;
 
-/** Reads a text byte by byte with one byte of lookahead, and knows the line and column. It skips a UTF-8 byte order mark. */
+/** Reads a text byte by byte with one byte of lookahead, and knows the line and column. */
 public final class ByteScanner implements Closeable {
     public static final int END = -1;
 
@@ -30,12 +30,9 @@ public final class ByteScanner implements Closeable {
     private long column = 1;
     private int recordBytes;
 
-    public ByteScanner(String file, InputStream in) throws IOException {
+    public ByteScanner(String file, InputStream in) {
         this.file = file;
         this.in = in;
-        if (peek() == 0xEF && limit >= 3 && buffer[1] == (byte) 0xBB && buffer[2] == (byte) 0xBF) {
-            position = 3;
-        }
     }
 
     public int peek() throws IOException {

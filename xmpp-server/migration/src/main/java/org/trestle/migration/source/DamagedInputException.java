@@ -7,6 +7,10 @@ public final class DamagedInputException extends IOException {
     private static final long serialVersionUID = 1L;
 
     public DamagedInputException(String file, long line, long column, String cause) {
-        super(file + ", line " + line + ", column " + column + ": " + cause);
+        this(file + ", line " + line + ", column " + column, cause);
+    }
+
+    DamagedInputException(String place, String cause) {
+        super(place + ": " + cause);
     }
 }

@@ -1,18 +1,14 @@
 package org.trestle.migration.xep0227;
 
-import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import javax.xml.stream.Location;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
@@ -43,10 +39,6 @@ final class XmlFile implements Closeable {
     private static final int MAX_NAME_BYTES = 8 << 20;
 
     private static final int NAME_OVERHEAD_BYTES = 128;
-    private static final int MAX_DECLARATION_BYTES = 128;
-    private static final int BYTE_ORDER_MARK_BYTES = 3;
-    private static final Pattern WIDE_DECLARATION =
-            Pattern.compile("(?i)<\\?xml[^>]*encoding\\s*=\\s*.(utf-?(16|32)|ucs|unicode)");
 
     private final String name;
     private final RecordLimitedInput in;
@@ -56,11 +48,9 @@ final class XmlFile implements Closeable {
     private long elementChars;
     private long nameBytes;
 
-    XmlFile(String name, InputStream file) throws IOException {
+    XmlFile(String name, TextDecoder.Input file) throws IOException {
         this.name = name;
-        BufferedInputStream buffered = new BufferedInputStream(file);
-        boolean ignoresDeclaration = skipToUtf8(buffered);
-        this.in = new RecordLimitedInput(buffered, MAX_ELEMENT_CHARS);
+        this.in = new RecordLimitedInput(file.bytes(), MAX_ELEMENT_CHARS);
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
@@ -69,27 +59,14 @@ final class XmlFile implements Closeable {
         factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
         factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
         try {
-            this.reader = ignoresDeclaration
-                    ? factory.createXMLStreamReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()))
+            // Programs that convert a file leave its declaration unchanged, so a byte order mark overrides it.
+            this.reader = file.isMarked()
+                    ? factory.createXMLStreamReader(
+                            new InputStreamReader(in, file.encoding().newDecoder()))
                     : factory.createXMLStreamReader(in);
         } catch (XMLStreamException invalid) {
             throw damaged(invalid);
         }
-    }
-
-    /**
-     * Skips a UTF-8 byte order mark, and returns whether the file is in UTF-8 whatever it declares. Programs that convert a
-     * file leave its declaration unchanged, so a mark overrides it, and so do single-byte characters that claim to be UTF-16.
-     */
-    private static boolean skipToUtf8(BufferedInputStream file) throws IOException {
-        file.mark(MAX_DECLARATION_BYTES);
-        String start = new String(file.readNBytes(MAX_DECLARATION_BYTES), StandardCharsets.UTF_8);
-        file.reset();
-        if (start.startsWith("\uFEFF")) {
-            file.skipNBytes(BYTE_ORDER_MARK_BYTES);
-            return true;
-        }
-        return WIDE_DECLARATION.matcher(start).lookingAt();
     }
 
     /** Returns the depth of the current element, to pass to {@link #nextChild}. It is 0 before the root element. */
@@ -235,6 +212,8 @@ final class XmlFile implements Closeable {
             cause = "the file has bytes that are not UTF-8 after this position; " + TextDecoder.ADVICE;
         } else if (cause.contains("must start and end within the same entity")) {
             cause = "the file ends inside an element; it may be truncated";
+        } else if (cause.contains("prolog")) {
+            cause += "; if the file was converted, correct the encoding in its XML declaration";
         }
         return new DamagedInputException(
                 name,

@@ -27,7 +27,7 @@ public final class UrlEncoding {
 
     /** Returns the decoded path of a request target. */
     static String path(String target) {
-        return decode(rawPath(target), false);
+        return decode(rawPath(target));
     }
 
     static String rawPath(String target) {
@@ -38,15 +38,11 @@ public final class UrlEncoding {
     /** Returns the query parameters of a request target. */
     static Map<String, List<String>> query(String target) {
         int query = target.indexOf('?');
-        return query < 0 ? Map.of() : fields(target.substring(query + 1), false);
+        return query < 0 ? Map.of() : fields(target.substring(query + 1));
     }
 
-    /**
-     * Returns the values of each field by name. A field without {@code =} has an empty value.
-     *
-     * @param latin1 whether the sender has declared ISO 8859-1, which then applies to values that are not valid UTF-8
-     */
-    public static Map<String, List<String>> fields(String encoded, boolean latin1) {
+    /** Returns the values of each field by name. A field without {@code =} has an empty value. */
+    public static Map<String, List<String>> fields(String encoded) {
         Map<String, List<String>> fields = new LinkedHashMap<>();
         int count = 0;
         for (int start = 0, end; start < encoded.length(); start = end + 1) {
@@ -59,8 +55,8 @@ public final class UrlEncoding {
                 throw new IllegalArgumentException("there are more than " + MAX_FIELDS + " fields");
             }
             String[] field = encoded.substring(start, end).replace('+', ' ').split("=", 2);
-            fields.computeIfAbsent(decode(field[0], latin1), name -> new ArrayList<>(1))
-                    .add(field.length == 1 ? "" : decode(field[1], latin1));
+            fields.computeIfAbsent(decode(field[0]), name -> new ArrayList<>(1))
+                    .add(field.length == 1 ? "" : decode(field[1]));
         }
         return fields;
     }
@@ -78,7 +74,7 @@ public final class UrlEncoding {
         return result.toString();
     }
 
-    private static String decode(String encoded, boolean latin1) {
+    private static String decode(String encoded) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(encoded.length());
         for (int at = 0; at < encoded.length(); at++) {
             if (encoded.charAt(at) != '%') {
@@ -99,9 +95,6 @@ public final class UrlEncoding {
                     .decode(ByteBuffer.wrap(bytes.toByteArray()))
                     .toString();
         } catch (CharacterCodingException otherEncoding) {
-            if (latin1) {
-                return bytes.toString(StandardCharsets.ISO_8859_1);
-            }
             throw new IllegalArgumentException(
                     "the text is not UTF-8; encode it as UTF-8, and write a percent sign as %25", otherEncoding);
         }

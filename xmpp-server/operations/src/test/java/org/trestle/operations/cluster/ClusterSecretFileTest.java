@@ -38,8 +38,12 @@ final class ClusterSecretFileTest {
                 List.of("%s\n", "\uFEFF%s\r\n", "\n\t%s \u00A0\r\r", "%s\u200B\u001A", "#\n# Ansible managed\n%s")) {
             assertEquals(proof(SECRET), proof(form.formatted(SECRET)), form);
         }
-        for (Charset encoding : List.of(StandardCharsets.UTF_16, StandardCharsets.UTF_16LE)) {
-            assertEquals(proof(SECRET), proof((SECRET + "\r\n").getBytes(encoding)));
+        for (String encoding : List.of("UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE")) {
+            String text = "# Für alle\r\n" + SECRET + "é\r\n";
+            assertEquals(proof(SECRET + "é"), proof(("\uFEFF" + text).getBytes(Charset.forName(encoding))));
+            assertTrue(assertThrows(IOException.class, () -> proof(text.getBytes(Charset.forName(encoding))))
+                    .getMessage()
+                    .contains("UTF-16 needs a byte order mark"));
         }
         assertEquals(proof(SECRET), proof(SECRET.replace("/", "/\n")));
         assertEquals(proof(SECRET + "é"), proof(SECRET + "e\u0301"));

@@ -111,7 +111,7 @@ final class HoconFile {
         if (zero >= 0) {
             throw new ConfigurationException(
                     file + ", line " + text.substring(0, zero + 1).lines().count()
-                            + ": the file contains a zero byte, so it is not plain text or mixes encodings; save it again as UTF-8");
+                            + ": the file contains a zero byte, so it is not plain text, mixes encodings, or is UTF-16 without a byte order mark; save it again as UTF-8");
         }
         if (text.startsWith("{\\rtf")) {
             throw new ConfigurationException(file + ", line 1: the file is rich text (RTF); save it as plain text");

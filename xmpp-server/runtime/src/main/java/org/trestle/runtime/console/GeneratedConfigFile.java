@@ -78,7 +78,8 @@ public final class GeneratedConfigFile {
     private static byte @Nullable [] readOutput(ConsoleRequest request, String name) throws IOException {
         try {
             byte[] content = request.terminal().file(name);
-            return TextDecoder.decode(content).contains("trestle") ? content : null;
+            // UTF-16 without a byte order mark must be refused later, not replaced.
+            return TextDecoder.decode(content).replace("\0", "").contains("trestle") ? content : null;
         } catch (ConsoleException missing) {
             return null;
         }

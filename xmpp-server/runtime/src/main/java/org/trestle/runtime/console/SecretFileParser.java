@@ -32,6 +32,7 @@ public final class SecretFileParser {
 
     private static final Pattern PEM_KEY = Pattern.compile("(?i)-----BEGIN [\\w ]*(PRIVATE|STATIC) KEY");
     private static final int MIN_RANDOM_KEY_CHARS = 16;
+    private static final int SAMPLE_CHARS = 4096;
 
     /**
      * What a file holds.
@@ -75,8 +76,7 @@ public final class SecretFileParser {
         if (!TextDecoder.isFullyDecoded(line)) {
             throw SecretPlaceholders.isEncrypted(text)
                     ? notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName)
-                    : new ConsoleException(
-                            "the " + secretName + " in " + name + " is not UTF-8; " + TextDecoder.ADVICE);
+                    : notUtf8(name, secretName);
         }
         List<String> notes = lines.subList(position + 1, lines.size());
         SecretLookalike other = isInsistedOn(lines, position) ? null : SecretLookalike.of(line, notes);
@@ -99,6 +99,12 @@ public final class SecretFileParser {
      */
     public static Reading key(byte[] file, String secretName, String name) throws ConsoleException {
         String text = TextDecoder.decode(file);
+        // Random bytes have hardly any zeros. UTF-16 without a mark has many, and must not count as another key.
+        String start = text.substring(0, Math.min(text.length(), SAMPLE_CHARS));
+        if (5 * start.chars().filter(each -> each == 0).count() > start.length()
+                && !SecretPlaceholders.isEncrypted(text)) {
+            throw notUtf8(name, secretName);
+        }
         List<String> lines = nonEmptyLines(text).stream().map(TextDecoder::trim).toList();
         int position = secretPosition(lines, secretName, name);
         String key = text.lines()
@@ -158,6 +164,10 @@ public final class SecretFileParser {
         return other == null
                 ? Reading.unambiguous(secret)
                 : new Reading(secret, objection(name, other.description(), secretName), other.isPlaceholder());
+    }
+
+    private static ConsoleException notUtf8(String name, String secretName) {
+        return new ConsoleException("the " + secretName + " in " + name + " is not UTF-8; " + TextDecoder.ADVICE);
     }
 
     private static ConsoleException notASecret(String name, String content, String secretName) {

@@ -2,7 +2,6 @@ package org.trestle.runtime.pki;
 
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -85,20 +84,9 @@ final class PkiReader {
         return objects.isEmpty() ? bare(name, text) : objects;
     }
 
-    /**
-     * Decodes text with or without a byte order mark. UTF-16 is detectable because every PEM character has a zero byte
-     * in it.
-     */
+    /** PEM is ASCII, so without the zeros it is the same in every encoding. */
     private static String text(byte[] bytes) {
-        int first = bytes[0] & 0xff;
-        int second = bytes.length > 1 ? bytes[1] & 0xff : 0xff;
-        Charset encoding = StandardCharsets.UTF_8;
-        if (second == 0 || (first == 0xff && second == 0xfe)) {
-            encoding = StandardCharsets.UTF_16LE;
-        } else if (first == 0 || (first == 0xfe && second == 0xff)) {
-            encoding = StandardCharsets.UTF_16BE;
-        }
-        return new String(bytes, encoding);
+        return new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
     }
 
     private static List<Object> block(String name, String text, int begin) throws PkiException {

@@ -55,7 +55,7 @@ final class ConfigFileTest {
         Path included = Files.createDirectory(directory.resolve("more")).resolve("site.conf");
         for (String encoding : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
             for (String end : List.of("\n", "\r\n", "\r", "\r\r\n")) {
-                for (String mark : List.of("", "\uFEFF")) {
+                for (String mark : encoding.equals("UTF-8") ? List.of("", "\uFEFF") : List.of("\uFEFF")) {
                     String text = mark + SAMPLE.replace("état", "state").replace("\n", end);
                     Files.write(included, text.getBytes(Charset.forName(encoding)));
                     for (Options options : List.of(ConfigFile.read(included), read("include \"more/site.conf\""))) {
@@ -68,6 +68,11 @@ final class ConfigFileTest {
                 }
             }
         }
+    }
+
+    @Test
+    void utf16NeedsItsMark() {
+        assertTrue(refusal("trestle.data = a".replaceAll(".", "$0\0")).contains("UTF-16 without a byte order mark"));
     }
 
     @Test

@@ -29,7 +29,10 @@ final class SecretFileParserTest {
             })
     void readsTheFirstLineThatIsNoComment(String text) throws ConsoleException {
         assertEquals("Grüße-1", SecretFileParser.of(text.getBytes(StandardCharsets.UTF_8), "password", "file"));
-        assertEquals("Grüße-1", SecretFileParser.of(text.getBytes(StandardCharsets.UTF_16LE), "password", "file"));
+        String unmarked = text.replace("\uFEFF", "");
+        assertEquals("Grüße-1", SecretFileParser.of(unmarked.getBytes(StandardCharsets.UTF_16), "password", "file"));
+        refuses(unmarked.getBytes(StandardCharsets.UTF_16LE), "UTF-16 needs a byte order mark");
+        refuses(unmarked.getBytes(StandardCharsets.UTF_16BE), "UTF-16 needs a byte order mark");
     }
 
     @Test

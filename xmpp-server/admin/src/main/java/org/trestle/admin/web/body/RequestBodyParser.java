@@ -5,9 +5,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.trestle.auth.csv.TextDecoder;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.UrlEncoding;
 import org.trestle.protocol.json.Json;
@@ -28,11 +29,8 @@ public final class RequestBodyParser {
 
     private static final String JSON = "application/json";
 
-    /**
-     * Matches a leading byte order mark or a trailing line break. Editors and shells add these when a form body comes
-     * from a file; they are never part of a URL-encoded form.
-     */
-    private static final Pattern FILE_PADDING = Pattern.compile("\\A\\xef\\xbb\\xbf|\\r?\\n\\z");
+    /** Editors and shells add a last line break when a form comes from a file. It is never part of a URL-encoded form. */
+    private static final Pattern LAST_LINE_BREAK = Pattern.compile("\\r?\\n\\z");
 
     /**
      * Matches a password, secret or key field that is followed by an empty field. The secret then probably ends with an
@@ -59,7 +57,7 @@ public final class RequestBodyParser {
                     "the Content-Type header must be " + JSON + " or " + FORM + " for a request with a body");
         }
         if (type.equals(JSON)) {
-            return json(utf8(request.content()).replaceFirst("\\A\\x{feff}", ""));
+            return json(text(request));
         }
         if (CUT_SECRET.matcher(formText(request)).find()) {
             throw new IllegalArgumentException(
@@ -68,10 +66,10 @@ public final class RequestBodyParser {
         return form(request);
     }
 
+    /** Returns one character for each byte, as {@link UrlEncoding} expects. */
     private static String formText(HttpRequest request) {
-        return FILE_PADDING
-                .matcher(new String(request.content(), StandardCharsets.ISO_8859_1))
-                .replaceAll("");
+        String text = LAST_LINE_BREAK.matcher(text(request)).replaceAll("");
+        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
     /** Parses the body as a form regardless of its Content-Type, which {@code /api/v1} clients need not send. Some of them end every field with an ampersand, so that is accepted here. */
@@ -81,23 +79,27 @@ public final class RequestBodyParser {
             throw new IllegalArgumentException(
                     "invalid form: the body looks like JSON, which requires the header Content-Type: " + JSON);
         }
-        String header = request.header(HttpHeaderNames.CONTENT_TYPE);
-        boolean latin1 = header != null && header.toLowerCase(Locale.ROOT).contains("iso-8859-1");
         try {
-            return UrlEncoding.fields(text, latin1);
+            return UrlEncoding.fields(text);
         } catch (IllegalArgumentException broken) {
             throw new IllegalArgumentException("invalid form: " + broken.getMessage(), broken);
         }
     }
 
-    private static String utf8(byte[] content) {
+    /** A client may send U+FFFD on purpose, so this decodes strictly instead of looking for that character. */
+    private static String text(HttpRequest request) {
         try {
-            return StandardCharsets.UTF_8
+            TextDecoder.Input body = TextDecoder.open(new ByteArrayInputStream(request.content()));
+            String text = body.encoding()
                     .newDecoder()
-                    .decode(ByteBuffer.wrap(content))
+                    .decode(ByteBuffer.wrap(body.bytes().readAllBytes()))
                     .toString();
-        } catch (CharacterCodingException failure) {
-            throw new IllegalArgumentException("the body is not UTF-8", failure);
+            if (text.contains("\0")) {
+                throw new IllegalArgumentException("the body is not UTF-8; UTF-16 needs a byte order mark");
+            }
+            return text;
+        } catch (IOException undecodable) {
+            throw new IllegalArgumentException("the body is not UTF-8", undecodable);
         }
     }
 

@@ -64,8 +64,13 @@ final class RequestBodyParserTest {
     }
 
     @Test
-    void readsLatin1OnlyIfDeclared() {
-        assertEquals(password("grün"), parse(FORM + "; charset=ISO-8859-1", "password=gr%FCn"));
+    void refusesOtherEncodings() {
+        assertRefused("not UTF-8", FORM + "; charset=ISO-8859-1", "password=teapot%FCn");
+        for (String body : List.of("password=teapot", "{\"password\":\"teapot\"}")) {
+            String withoutMark = new String(body.getBytes(StandardCharsets.UTF_16LE), StandardCharsets.UTF_8);
+            assertRefused("UTF-16 needs a byte order mark", body.startsWith("{") ? JSON : FORM, withoutMark);
+        }
+        assertEquals(password("\ufffd"), parse(JSON, "{\"password\":\"\ufffd\"}"));
         assertRefused("not UTF-8", FORM, "password=teapot%FCn");
     }
 
