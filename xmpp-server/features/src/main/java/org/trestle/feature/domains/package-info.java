@@ -1,4 +1,4 @@
-/** The checks that commands apply to the names of domains. */
+/** The domains that host rooms, and the checks that commands apply to the names of domains and components. */
 @NullMarked
 package org.trestle.feature.domains;
 

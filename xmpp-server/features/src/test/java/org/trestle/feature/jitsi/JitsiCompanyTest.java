@@ -32,7 +32,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.domains.FederatedDomains;
+import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.jitsi.admin.JitsiAlarms;

@@ -20,7 +20,7 @@ import org.trestle.base.address.IdnConverter;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.feature.domains.FederatedDomains;
+import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.Floating;

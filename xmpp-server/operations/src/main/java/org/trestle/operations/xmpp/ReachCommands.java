@@ -6,7 +6,7 @@ import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.DomainArguments;
-import org.trestle.feature.muc.store.MucServiceDomains;
+import org.trestle.feature.domains.MucServiceDomains;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;

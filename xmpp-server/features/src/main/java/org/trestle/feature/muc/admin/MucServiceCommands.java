@@ -7,8 +7,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
-import org.trestle.feature.muc.store.MucServiceDomains;
-import org.trestle.feature.muc.store.MucServiceDomains.Usage;
+import org.trestle.feature.domains.MucServiceDomains;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
@@ -20,12 +19,12 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
 public final class MucServiceCommands {
-    private static final OutputFields<Usage> SERVICE = OutputFields.<Usage>of()
-            .with("domain", OutputSchema.TEXT, Usage::domain)
+    private static final OutputFields<MucServiceUsage> SERVICE = OutputFields.<MucServiceUsage>of()
+            .with("domain", OutputSchema.TEXT, MucServiceUsage::domain)
             .with("rooms", OutputSchema.NUMBER, use -> (long) use.rooms())
             .with("people", OutputSchema.NUMBER, use -> (long) use.occupants());
 
-    private static final OutputFields<List<Usage>> SERVICES = OutputFields.lines(
+    private static final OutputFields<List<MucServiceUsage>> SERVICES = OutputFields.lines(
             "services",
             SERVICE,
             use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.occupants()
@@ -99,8 +98,8 @@ public final class MucServiceCommands {
                 domain + " is no longer a MUC service; \"xmpp muc add " + domain + "\" restores it with its rooms");
     }
 
-    private List<Usage> list(ConsoleRequest request) {
+    private List<MucServiceUsage> list(ConsoleRequest request) {
         ReadBarrier.await(cluster, request);
-        return MucServiceDomains.usage(cluster.tables(), settings.domainNames());
+        return MucServiceUsage.of(cluster.tables(), settings.domainNames());
     }
 }

@@ -13,7 +13,7 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.feature.domains.FederatedDomains;
+import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.ports.FloatingAddressStore;

@@ -1,4 +1,4 @@
-package org.trestle.feature.domains;
+package org.trestle.feature.federation.policy;
 
 import java.util.Collection;
 import java.util.List;
@@ -9,9 +9,7 @@ import org.trestle.auth.callbridge.Gateway;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.federation.policy.FederationMode;
-import org.trestle.feature.federation.policy.FederationStore;
-import org.trestle.feature.muc.store.MucServiceDomains;
+import org.trestle.feature.domains.MucServiceDomains;
 
 /** Lists the local domains that need DNS records and certificates for other servers. */
 public final class FederatedDomains {

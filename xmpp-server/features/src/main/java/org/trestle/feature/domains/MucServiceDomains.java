@@ -1,8 +1,5 @@
-package org.trestle.feature.muc.store;
+package org.trestle.feature.domains;
 
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
@@ -69,32 +66,6 @@ public final class MucServiceDomains {
             }
         }
         return all;
-    }
-
-    /**
-     * The number of rooms and occupants of one MUC service.
-     *
-     * @param occupants the number of occupants; a user counts once for each room
-     */
-    public record Usage(String domain, int rooms, int occupants) {}
-
-    /** Returns the usage of each service, sorted by domain. */
-    public static List<Usage> usage(Tables tables, Iterable<String> domains) {
-        Map<String, Integer> rooms = count(tables.rows(RoomStore.ROOMS));
-        Map<String, Integer> occupants = count(tables.rows(RoomStore.OCCUPANTS));
-        return all(tables, domains).stream()
-                .map(domain -> new Usage(domain, rooms.getOrDefault(domain, 0), occupants.getOrDefault(domain, 0)))
-                .toList();
-    }
-
-    private static Map<String, Integer> count(List<Row> rows) {
-        Map<String, Integer> count = new HashMap<>();
-        for (Row row : rows) {
-            String key = row.key();
-            int slash = key.indexOf('/');
-            count.merge(key.substring(key.indexOf('@') + 1, slash < 0 ? key.length() : slash), 1, Integer::sum);
-        }
-        return count;
     }
 
     /** Enables or disables rooms on a domain. Disabling removes all occupants. */
