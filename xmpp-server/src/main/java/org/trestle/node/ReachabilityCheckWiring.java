@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.trestle.admin.web.login.AdminAuthenticator;
+import org.trestle.feature.calls.quality.ParticipantReportCheck;
 import org.trestle.feature.calls.space.GuestPolicyStore;
 import org.trestle.feature.edge.checks.EdgeReachabilityAdapter;
 import org.trestle.feature.reachability.CallJoinPageHostCheck;
@@ -65,6 +66,7 @@ final class ReachabilityCheckWiring {
                         lifetime -> services.relays.login(ExternalTrafficTracker.PROBE_ACCOUNT, lifetime),
                         () -> !services.externalRelays.list().isEmpty(),
                         edges,
+                        () -> ParticipantReportCheck.query(parts),
                         runtime.random),
                 new PublicHostnameChecks(parts, services.resolver, threads));
     }

@@ -8,20 +8,19 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
-import org.trestle.feature.calls.quality.CallQualityLog;
 import org.trestle.feature.reachability.EdgeProbeTargets;
 import org.trestle.feature.reachability.ExternalTrafficObservation;
 import org.trestle.feature.reachability.InternalNetworkRanges;
 import org.trestle.feature.reachability.NodeReachabilityObservations;
 import org.trestle.feature.reachability.OutsideReport;
-import org.trestle.feature.reachability.ParticipantReportCheck;
+import org.trestle.feature.reachability.ParticipantEvidence;
 import org.trestle.feature.reachability.ProbeTargetsAndCredentials;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ReceivedProbeReport;
@@ -29,7 +28,6 @@ import org.trestle.feature.reachability.probe.OutsideProbeCommand;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.feature.turn.checks.TurnReachabilityCheck;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -79,11 +77,13 @@ public final class ReachabilityCommands implements Subsystem {
      *     disabled
      * @param hasExternalRelays whether clients are also offered external TURN servers
      * @param edges supplies the probe targets at the edge proxies, if there are any
+     * @param participants starts to collect the reports of the participants of calls
      */
     public record Dependencies(
             Function<Duration, ExtDiscoServiceProvider.@Nullable Login> logins,
             BooleanSupplier hasExternalRelays,
             EdgeProbeTargets edges,
+            Supplier<ParticipantEvidence.Query> participants,
             SecureRandom random) {}
 
     public ReachabilityCommands(ReachabilityReportStore store, Dependencies dependencies) {
@@ -126,7 +126,7 @@ public final class ReachabilityCommands implements Subsystem {
 
     @Override
     public List<DiagnosticFinding> findings() throws ConsoleException {
-        CompletionStage<CallQualityLog.Collected> reports = CallQualityLog.collect(parts.cluster());
+        ParticipantEvidence.Query calls = dependencies.participants().get();
         ReachabilityReportStore.ClusterEvidence evidence = store.collect();
         List<KnownRelay> relays = outsideRelays();
         InternalNetworkRanges inside = parts.config().inside();
@@ -137,16 +137,11 @@ public final class ReachabilityCommands implements Subsystem {
                         .anyMatch(known -> !inside.contains(known.relay().host()));
         List<DiagnosticFinding> found = new ArrayList<>(LoginReachabilityCheck.findings(
                 evidence.nodes(), isPublic, parts.config().lifetime()));
-        ParticipantReportCheck calls = new ParticipantReportCheck(
-                Await.done(reports, ReachabilityReportStore.QUERY_TIMEOUT).participants(),
-                parts.traffic()::isOutside,
-                parts.clock().get(),
-                parts.config().lifetime());
         found.addAll(TurnReachabilityCheck.findings(
                 evidence.nodes(),
                 relays,
                 dependencies.edges().observedRelays(),
-                calls,
+                calls.await(),
                 dependencies.hasExternalRelays().getAsBoolean(),
                 parts.config()));
         evidence.nodes()

@@ -15,7 +15,7 @@ import org.trestle.feature.reachability.NodeReachabilityObservations;
 import org.trestle.feature.reachability.ObservedRelay;
 import org.trestle.feature.reachability.OutsideCheck;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
-import org.trestle.feature.reachability.ParticipantReportCheck;
+import org.trestle.feature.reachability.ParticipantEvidence;
 import org.trestle.feature.reachability.ReachabilityConfig;
 import org.trestle.feature.reachability.ReachabilityReportStore;
 import org.trestle.feature.reachability.ReceivedProbeReport;
@@ -48,14 +48,14 @@ public final class TurnReachabilityCheck {
     private final List<DiagnosticFinding> found = new ArrayList<>();
     private final Map<String, List<String>> untested = new LinkedHashMap<>();
 
-    private final ParticipantReportCheck calls;
+    private final ParticipantEvidence calls;
     private final Duration lifetime;
 
     /** Whether a participant outside has received media through the UDP port of a relay. */
     private boolean hasRelayedCall;
 
     private TurnReachabilityCheck(
-            List<NodeReachabilityObservations> nodes, ParticipantReportCheck calls, Duration lifetime) {
+            List<NodeReachabilityObservations> nodes, ParticipantEvidence calls, Duration lifetime) {
         this.calls = calls;
         this.lifetime = lifetime;
         this.nodes = nodes;
@@ -71,7 +71,7 @@ public final class TurnReachabilityCheck {
             List<NodeReachabilityObservations> nodes,
             List<KnownRelay> relays,
             List<ObservedRelay> edges,
-            ParticipantReportCheck calls,
+            ParticipantEvidence calls,
             boolean hasOtherRelays,
             ReachabilityConfig config) {
         TurnReachabilityCheck media = new TurnReachabilityCheck(nodes, calls, config.lifetime());

@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.calls.quality.CallQualityLog;
 import org.trestle.feature.calls.quality.ParticipantQuality;
+import org.trestle.feature.calls.quality.ParticipantReportCheck;
 import org.trestle.feature.calls.quality.QualityReport;
 import org.trestle.feature.reachability.EdgeProbeTargets;
 import org.trestle.feature.reachability.ExternalTrafficTracker;
@@ -111,7 +112,13 @@ public final class FakeReachability {
 
     public ReachabilityCommands subsystem() {
         return new ReachabilityCommands(
-                store, new ReachabilityCommands.Dependencies(lifetime -> null, () -> false, edges, new SecureRandom()));
+                store,
+                new ReachabilityCommands.Dependencies(
+                        lifetime -> null,
+                        () -> false,
+                        edges,
+                        () -> ParticipantReportCheck.query(store.parts()),
+                        new SecureRandom()));
     }
 
     /** Records a login, an allocation over UDP and a relayed packet, all from this address. */

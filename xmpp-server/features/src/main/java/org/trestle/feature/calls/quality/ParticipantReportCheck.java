@@ -1,4 +1,4 @@
-package org.trestle.feature.reachability;
+package org.trestle.feature.calls.quality;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -9,12 +9,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.feature.calls.quality.MediaTransport;
-import org.trestle.feature.calls.quality.ParticipantQuality;
+import org.trestle.feature.reachability.LatestExternalCheckResults;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
+import org.trestle.feature.reachability.ParticipantEvidence;
+import org.trestle.feature.reachability.ReachabilityReportStore;
+import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -25,7 +28,7 @@ import org.trestle.runtime.console.HealthCheckCategory;
  * Evaluates what the browsers of participants outside the firewall have reported about their calls. The network of one
  * participant may be at fault, so a report from one address weighs less than reports from several.
  */
-public final class ParticipantReportCheck {
+public final class ParticipantReportCheck implements ParticipantEvidence {
     private static final Set<HealthCheckCategory> MEDIA = Set.of(HealthCheckCategory.MEDIA);
     private static final String REMEDY =
             "\"call quality\" shows these calls; to test the firewall, run \"probe ticket\", "
@@ -40,7 +43,7 @@ public final class ParticipantReportCheck {
     private final Instant now;
     private final Instant oldest;
 
-    public ParticipantReportCheck(
+    private ParticipantReportCheck(
             List<ParticipantQuality> all, Predicate<InetAddress> isOutside, Instant now, Duration lifetime) {
         Instant since = now.minus(lifetime);
         this.now = now;
@@ -55,7 +58,17 @@ public final class ParticipantReportCheck {
                 .toList();
     }
 
-    /** Describes the latest participant who has received media through a port of a relay, or returns null. */
+    /** Starts to collect the reports from all nodes. */
+    public static Query query(ReachabilityReportStore.Dependencies parts) {
+        CompletionStage<CallQualityLog.Collected> reports = CallQualityLog.collect(parts.cluster());
+        return () -> new ParticipantReportCheck(
+                Await.done(reports, ReachabilityReportStore.QUERY_TIMEOUT).participants(),
+                parts.traffic()::isOutside,
+                parts.clock().get(),
+                parts.config().lifetime());
+    }
+
+    @Override
     @Nullable
     public String mediaThrough(String host, int port, boolean udp) {
         Set<String> names = Set.of(host + ":" + port, "[" + host + "]:" + port);
@@ -66,6 +79,7 @@ public final class ParticipantReportCheck {
         return users.isEmpty() ? null : describe(users);
     }
 
+    @Override
     public List<DiagnosticFinding> findings(LatestExternalCheckResults tests) {
         List<DiagnosticFinding> found = new ArrayList<>();
         List<ParticipantQuality> served = withMedia(media -> true);
