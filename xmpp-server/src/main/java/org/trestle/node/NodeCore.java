@@ -214,6 +214,7 @@ final class NodeCore {
                 services.resolver,
                 services.xmppSettings.buffers(),
                 services.edges.links()::connect,
+                services.edges::hasEdges,
                 services.service::federation,
                 services.xmppSettings::federateWith);
     }

@@ -570,7 +570,12 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         turn, identities, () -> !new EdgeStore(tables).edges().isEmpty()));
         fakes.parts(DnsCapability.DECLARATION, dns);
         fakes.parts(ProbeCapability.DECLARATION, new ProbeCapability.Parts(probe, ports));
-        fakes.parts(FederationCapability.DECLARATION, new FederationCapability.Parts(cluster, FakeFederation::new));
+        fakes.parts(
+                FederationCapability.DECLARATION,
+                new FederationCapability.Parts(
+                        cluster,
+                        FakeFederation::new,
+                        () -> !new EdgeStore(cluster.tables()).edges().isEmpty()));
         fakes.parts(
                 BackupCapability.DECLARATION,
                 new BackupCommands.Dependencies(

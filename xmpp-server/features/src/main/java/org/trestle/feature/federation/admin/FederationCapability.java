@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,7 +40,8 @@ public final class FederationCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
                     FederationCommands::definitions,
-                    (node, parts) -> new FederationCommands(node.cluster(), node.settings(), parts.survey))
+                    (node, parts) ->
+                            new FederationCommands(node.cluster(), node.settings(), parts.survey, parts.hasEdges))
             .commands(
                     FederationLinkCommands::definitions,
                     (node, parts) -> new FederationLinkCommands(
@@ -78,6 +80,7 @@ public final class FederationCapability {
             DnsResolver resolver,
             ConnectionResourceBudgets buffers,
             BiFunction<InetSocketAddress, EventLoop, CompletionStage<Channel>> edges,
+            BooleanSupplier hasEdges,
             Supplier<@Nullable Federation> running,
             Consumer<Function<ListenAddresses, @Nullable FederationSettings>> xmppServer) {}
 
@@ -85,11 +88,13 @@ public final class FederationCapability {
     public static final class Parts {
         private final Supplier<@Nullable FederationAdminOperations> local;
         private final FederationStatusCollector survey;
+        private final BooleanSupplier hasEdges;
 
         /** @param local supplies the service of this node, or null while XMPP is not running */
-        public Parts(Cluster cluster, Supplier<@Nullable FederationAdminOperations> local) {
+        public Parts(Cluster cluster, Supplier<@Nullable FederationAdminOperations> local, BooleanSupplier hasEdges) {
             this.local = local;
             this.survey = new FederationStatusCollector(cluster, local);
+            this.hasEdges = hasEdges;
         }
     }
 
@@ -105,6 +110,6 @@ public final class FederationCapability {
         hooks.parts()
                 .provide(FederationSharedPortProtocol.class, new FederationSharedPortProtocol(tls, uses.running()));
         hooks.closeWithNode("federation lookups", network);
-        return new Parts(node.cluster(), uses.running()::get);
+        return new Parts(node.cluster(), uses.running()::get, uses.hasEdges());
     }
 }

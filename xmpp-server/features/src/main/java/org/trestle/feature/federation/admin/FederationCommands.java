@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,7 +21,6 @@ import org.trestle.base.address.IpNetwork;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.federation.policy.DomainRule;
 import org.trestle.feature.federation.policy.FederationLimit;
 import org.trestle.feature.federation.policy.FederationMode;
@@ -98,12 +98,18 @@ final class FederationCommands {
     private final ClusterWideSettingsStore settings;
     private final FederationStore store;
     private final FederationStatusCollector survey;
+    private final BooleanSupplier hasEdges;
 
-    FederationCommands(Cluster cluster, ClusterWideSettingsStore settings, FederationStatusCollector survey) {
+    FederationCommands(
+            Cluster cluster,
+            ClusterWideSettingsStore settings,
+            FederationStatusCollector survey,
+            BooleanSupplier hasEdges) {
         this.cluster = cluster;
         this.settings = settings;
         this.store = new FederationStore(cluster.tables());
         this.survey = survey;
+        this.hasEdges = hasEdges;
     }
 
     static List<CommandDefinition<FederationCommands, ?>> definitions() {
@@ -358,7 +364,7 @@ final class FederationCommands {
         if (!edge && !request.argument(0).equalsIgnoreCase("direct")) {
             throw new ConsoleException("\"" + request.argument(0) + "\" is not a path; use direct or edge");
         }
-        if (edge && new EdgeStore(cluster.tables()).edges().isEmpty()) {
+        if (edge && !hasEdges.getAsBoolean()) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "this cluster has no edge; add one with \"trestle edge add\" first");
         }
