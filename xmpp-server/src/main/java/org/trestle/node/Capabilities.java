@@ -19,6 +19,7 @@ import org.trestle.feature.apiv1.ApiV1Capability;
 import org.trestle.feature.bytestreams.SocksCapability;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.history.CallHistoryCapability;
+import org.trestle.feature.chat.ChatCapability;
 import org.trestle.feature.connector.ConnectorCapability;
 import org.trestle.feature.contact.ContactCapability;
 import org.trestle.feature.devices.DevicesCapability;
@@ -90,6 +91,7 @@ public final class Capabilities {
 
             // The features on which others build.
             capability(XmppFeatureCatalog.STANDARD),
+            capability(ChatCapability.DECLARATION),
             capability(RosterCapability.DECLARATION),
             capability(
                     PubSubCapability.DECLARATION,

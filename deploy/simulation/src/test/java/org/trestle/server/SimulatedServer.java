@@ -19,6 +19,7 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.deploy.simulation.loader.CallPatches;
+import org.trestle.feature.chat.ChatCapability;
 import org.trestle.feature.connector.ProgramReportFeature;
 import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationSettings;
@@ -100,6 +101,7 @@ public final class SimulatedServer {
                         Capability.featuresOf(
                                 List.of(
                                         XmppFeatureCatalog.STANDARD,
+                                        ChatCapability.DECLARATION,
                                         RosterCapability.DECLARATION,
                                         PubSubCapability.DECLARATION,
                                         ArchiveCapability.DECLARATION,

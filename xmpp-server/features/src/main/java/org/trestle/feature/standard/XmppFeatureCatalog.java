@@ -1,24 +1,14 @@
 package org.trestle.feature.standard;
 
-import static org.trestle.cluster.api.TableKind.CONFIGURATION;
-import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
-
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.feature.adhoc.AdHocFeature;
 import org.trestle.feature.admin.AdminFeature;
 import org.trestle.feature.bind.Bind2Feature;
-import org.trestle.feature.blocking.BlockingFeature;
 import org.trestle.feature.caps.CapsFeature;
-import org.trestle.feature.carbons.CarbonsFeature;
-import org.trestle.feature.csi.CsiFeature;
 import org.trestle.feature.disco.DiscoFeature;
 import org.trestle.feature.hostmeta.HostMetaFeature;
-import org.trestle.feature.last.LastActivityFeature;
-import org.trestle.feature.offline.OfflineFeature;
-import org.trestle.feature.offline.OfflineStore;
-import org.trestle.feature.stanzaid.StanzaIdFeature;
 import org.trestle.feature.time.TimeFeature;
 import org.trestle.feature.turn.extdisco.ExtDiscoFeature;
 import org.trestle.feature.version.VersionFeature;
@@ -30,37 +20,16 @@ public final class XmppFeatureCatalog {
 
     public static final Capability<NodeContext> STANDARD = Capability.builder()
             .feature(PingFeature::new)
-            .feature(CarbonsFeature::new)
-            .feature(BlockingFeature::new)
-            .feature(StanzaIdFeature::new)
-            .feature(OfflineFeature::new)
-            .feature(CsiFeature::new)
             .feature(Bind2Feature::new)
             .feature(DiscoFeature::new)
             .feature(ExtDiscoFeature::new)
             .feature(VersionFeature::new)
             .feature(CapsFeature::new)
             .feature(TimeFeature::new)
-            .feature(LastActivityFeature::new)
             .feature(AdHocFeature::new)
             .feature(AdminFeature::new)
             .feature(HostMetaFeature::new)
-            .table("of-account.blocking", CONFIGURATION)
-            .table("of-account.last-seen", DURABLE_STATE)
-            .table("of-account.offline", DURABLE_STATE)
-            .table("of-account.offline-overflow", DURABLE_STATE)
-            .liveTable(
-                    "of-account.offline-taker",
-                    "It names the session that is receiving offline messages. The messages are saved.")
             .metric("xmpp.commands.refused", "Ad-hoc commands refused because too many are in progress.")
-            .metric("xmpp.csi.saved", "Stanzas not sent to inactive clients (XEP-0352).")
-            .metric("xmpp.last.dropped", "Last-activity updates dropped because too many were waiting to be committed.")
-            .metric("xmpp.offline.bytes", "Bytes of stored offline messages.")
-            .metric("xmpp.offline.delivered", "Offline messages delivered.")
-            .metric("xmpp.offline.messages", "Stored offline messages.")
-            .metric("xmpp.offline.refused", "Messages that could not be stored for an offline user.")
-            .metric("xmpp.offline.stored", "Messages stored for offline users.")
-            .limits(() -> List.of(OfflineStore.OFFLINE_ANONYMOUS))
             .build();
 
     private XmppFeatureCatalog() {}
