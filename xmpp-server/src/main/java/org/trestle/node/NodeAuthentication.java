@@ -1,9 +1,12 @@
 package org.trestle.node;
 
 import com.google.common.base.Suppliers;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,7 +27,9 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.cleanup.GuestRightsCleanupTask;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.operations.certificates.CertificateCapability;
@@ -32,6 +37,7 @@ import org.trestle.operations.xmpp.LoginMechanisms;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.process.ReverseOrderCloser;
+import org.trestle.store.Store;
 
 /** Builds a node's account stores and authentication mechanisms. */
 final class NodeAuthentication {
@@ -62,8 +68,7 @@ final class NodeAuthentication {
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
         cleaner = BoundedExecutors.create("trestle-account-cleanup", 1, MAX_CLEANUP_TASKS);
         started.add("cleanup thread", cleaner::shutdownNow);
-        TombstoneCleanupTask cleanup =
-                new TombstoneCleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
+        TombstoneCleanupTask cleanup = cleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
         started.add("cleanup of deleted accounts", cleanup);
         deletedNames = cleanup.names();
         accounts = new ReplicatedAccountStore(
@@ -92,6 +97,13 @@ final class NodeAuthentication {
                 runtime.timers::now,
                 runtime.metrics);
         mechanisms = Suppliers.memoize(() -> hooks.extended(core));
+    }
+
+    static TombstoneCleanupTask cleanupTask(
+            Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry metrics) {
+        MeetingSpaceStore spaces = new MeetingSpaceStore(cluster.tables(), new SecureRandom());
+        return new TombstoneCleanupTask(
+                cluster, store, timers, executor, metrics, (keys, deleted) -> spaces.removeOwners(deleted));
     }
 
     /** Users with passwords do not need the CAs, so the node starts without them if their file is unusable. */

@@ -132,7 +132,7 @@ final class ReusedAccountNameTest {
     }
 
     private void cleanUp() {
-        try (TombstoneCleanupTask cleanup = new TombstoneCleanupTask(
+        try (TombstoneCleanupTask cleanup = NodeAuthentication.cleanupTask(
                 node.cluster(), FakeStore.empty(), new FrozenTimers(), Runnable::run, new SimpleMeterRegistry())) {
             await(cleanup.names().cleanAll());
         }

@@ -176,7 +176,7 @@ final class UserGrantsTest {
                 .join());
 
         run("xmpp callbridge del cb1");
-        try (TombstoneCleanupTask cleanup = new TombstoneCleanupTask(
+        try (TombstoneCleanupTask cleanup = NodeAuthentication.cleanupTask(
                 node.cluster(), FakeStore.empty(), new FrozenTimers(), Runnable::run, new SimpleMeterRegistry())) {
             cleanup.names()
                     .cleanAll()

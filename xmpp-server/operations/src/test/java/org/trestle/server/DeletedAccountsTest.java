@@ -69,7 +69,13 @@ final class DeletedAccountsTest extends RoomFixture {
         cluster.withReplication();
         TestCluster.Node node = cluster.node(1);
         tables = node.tables;
-        cleanup = new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
+        cleanup = new TombstoneCleanupTask(
+                node,
+                node.store,
+                cluster.timers,
+                Runnable::run,
+                node.registry,
+                (keys, deleted) -> new MeetingSpaceStore(tables, new SecureRandom()).removeOwners(deleted));
         accounts =
                 new ReplicatedAccountStore(tables, derivation, cluster.timers::now, ServedDomains.ANY, cleanup.names());
         bridges = new ReplicatedCallBridgeStore(tables, new SecureRandom(), cleanup.names());

@@ -1,7 +1,6 @@
 package org.trestle.feature.cleanup;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +14,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.task.ClusterTask;
-import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.feature.pubsub.store.DeletedAccountPubSubCleaner;
 import org.trestle.feature.pubsub.store.PubSubStore;
@@ -38,9 +36,17 @@ public final class TombstoneCleanupTask implements AutoCloseable {
     private final DeletedAccountTombstones names;
     private final List<ListenerRegistration> subscriptions;
 
-    /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
+    /**
+     * @param executor reads all rooms and rosters, so it must not be an event loop
+     * @param spaces removes the accounts from the spaces of calls
+     */
     public TombstoneCleanupTask(
-            Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry registry) {
+            Cluster cluster,
+            Store store,
+            Timers timers,
+            Executor executor,
+            MeterRegistry registry,
+            DeletedAccountTombstones.Cleaner spaces) {
         this.cluster = cluster;
         this.executor = executor;
         Tables tables = cluster.tables();
@@ -50,7 +56,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                 executor,
                 List.of(
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
-                        (keys, deleted) -> new MeetingSpaceStore(tables, new SecureRandom()).removeOwners(deleted),
+                        spaces,
                         (keys, deleted) -> new BridgeGuestStore(cluster).expireGuestsOf(deleted),
                         (keys, deleted) -> new OpenedAddressStore(tables).closeDeleted(deleted),
                         new CorrespondentCleaner(tables, executor),

@@ -41,6 +41,7 @@ import org.trestle.auth.sasl.AccountSaslMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.crypto.Hmac;
+import org.trestle.feature.cleanup.CleanupFixture;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.muc.maintenance.RoomAccess;
 import org.trestle.feature.pubsub.store.PubSubAccess;
@@ -259,8 +260,7 @@ final class RevocationTest extends RealServers {
         TestCluster.Node node = cluster.node(0);
         if (deletion) {
             done(accounts.del(ALICE));
-            try (TombstoneCleanupTask cleanup =
-                    new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry)) {
+            try (TombstoneCleanupTask cleanup = CleanupFixture.start(cluster, node)) {
                 done(cleanup.names().cleanAll());
             }
             done(accounts.add(ALICE, "secret", false));

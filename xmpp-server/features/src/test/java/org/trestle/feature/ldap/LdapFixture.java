@@ -30,7 +30,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.crypto.Hmac;
 import org.trestle.base.time.Timers;
-import org.trestle.feature.cleanup.TombstoneCleanupTask;
+import org.trestle.feature.cleanup.CleanupFixture;
 import org.trestle.feature.groups.SharedRosterSync;
 import org.trestle.feature.support.TestConsole;
 import org.trestle.runtime.console.CommandDefinition;
@@ -64,8 +64,7 @@ public abstract class LdapFixture extends RealServers {
     @Override
     public SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(0);
-        DeletedAccountTombstones names =
-                new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry).names();
+        DeletedAccountTombstones names = CleanupFixture.start(cluster, node).names();
         ReplicatedAccountStore accounts =
                 new ReplicatedAccountStore(node.tables, derivation, cluster.timers::now, ServedDomains.ANY, names);
         service = new LdapService(

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.feature.cleanup.CleanupFixture;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.feature.pubsub.model.PubSubLimits;
 import org.trestle.protocol.jid.BareJid;
@@ -136,8 +137,7 @@ final class PubSubServiceTest extends PubSubFixture {
         bob.set("<vCard xmlns='vcard-temp'><FN>Bob</FN></vCard>");
 
         await(node.accounts.del(BOB.toString()));
-        try (TombstoneCleanupTask cleanup =
-                new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry)) {
+        try (TombstoneCleanupTask cleanup = CleanupFixture.start(cluster, node)) {
             await(cleanup.names().prepare(List.of(BOB.toString())));
         }
 
@@ -151,14 +151,8 @@ final class PubSubServiceTest extends PubSubFixture {
     private void deleteAccount(BareJid account) throws Exception {
         TestCluster.Node node = cluster.node(0);
         await(node.accounts.del(account.toString()));
-        try (TombstoneCleanupTask first =
-                        new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
-                TombstoneCleanupTask second = new TombstoneCleanupTask(
-                        cluster.node(1),
-                        cluster.node(1).store,
-                        cluster.timers,
-                        Runnable::run,
-                        cluster.node(1).registry)) {
+        try (TombstoneCleanupTask first = CleanupFixture.start(cluster, node);
+                TombstoneCleanupTask second = CleanupFixture.start(cluster, cluster.node(1))) {
             CompletionStage<Void> concurrent = second.names().prepare(List.of(account.toString()));
             await(first.names().prepare(List.of(account.toString())));
             await(concurrent);
