@@ -3,7 +3,6 @@ package org.trestle.feature.invitation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.feature.ldap.LdapFixture.assertContains;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,15 +16,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Row;
-import org.trestle.feature.ldap.LdapFixture;
 import org.trestle.feature.register.RegisterFeature;
-import org.trestle.server.RealServers;
+import org.trestle.feature.roster.ContactServers;
 import org.trestle.server.StoredAdministrators;
 import org.trestle.server.Wire;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** Tests XEP-0401, XEP-0379 and XEP-0445 on two servers. The operator's links and the landing page are in InvitationsIT. */
-final class InvitationsTest extends RealServers {
+final class InvitationsTest extends ContactServers {
     private static final String ALICE = "alice@trestle.test";
     private static final String ADMIN = "admin@trestle.test";
 
@@ -43,7 +41,7 @@ final class InvitationsTest extends RealServers {
     @Test
     void anInviteeRegistersOnceAndIsTheContactOfTheInviter() throws Exception {
         Wire admin = session(0, "admin");
-        LdapFixture.roster(admin);
+        roster(admin);
         String form = invite(admin);
         assertContains(form, "xmpp:admin@trestle.test?roster;preauth=", ";ibr=y", "var='expire'");
         String token = token(form);
@@ -53,7 +51,7 @@ final class InvitationsTest extends RealServers {
 
         Wire invitee = new Wire(clients(1));
         assertContains(
-                invitee.send(LdapFixture.OPEN).until(".*</stream:features>").group(),
+                invitee.send(OPEN).until(".*</stream:features>").group(),
                 "urn:xmpp:ibr-token:0",
                 "features/iq-register");
         assertEquals("service-unavailable", register(invitee, "bob"));
@@ -66,7 +64,7 @@ final class InvitationsTest extends RealServers {
         assertEquals("item-not-found", preauth(connect(0), token));
 
         admin.until("<item jid='bob@trestle.test' subscription='both'");
-        assertContains(LdapFixture.roster(session(1, "bob")), "jid='admin@trestle.test' subscription='both'");
+        assertContains(roster(session(1, "bob")), "jid='admin@trestle.test' subscription='both'");
     }
 
     @Test
@@ -126,14 +124,14 @@ final class InvitationsTest extends RealServers {
 
         await(accounts.add("bob@trestle.test", "secret", false));
         Wire bob = session(1, "bob");
-        LdapFixture.roster(bob);
+        roster(bob);
         bob.send("<presence/>" + subscribe).until("<presence (?=[^>]*type='subscribe')[^>]*from='" + ALICE);
-        LdapFixture.assertConnected(bob.send("<presence type='subscribed' to='" + ALICE + "'/>"));
+        assertConnected(bob.send("<presence type='subscribed' to='" + ALICE + "'/>"));
         cluster.settle();
-        assertContains(LdapFixture.roster(alice), "jid='bob@trestle.test' subscription='both'");
+        assertContains(roster(alice), "jid='bob@trestle.test' subscription='both'");
 
         Wire second = session(1, "admin").send(subscribe);
-        assertContains(LdapFixture.roster(second), "ask='subscribe' subscription='none'");
+        assertContains(roster(second), "ask='subscribe' subscription='none'");
     }
 
     @Test
@@ -204,7 +202,7 @@ final class InvitationsTest extends RealServers {
 
     private Wire connect(int node) throws IOException {
         Wire wire = new Wire(clients(node));
-        wire.send(LdapFixture.OPEN).until("</stream:features>");
+        wire.send(OPEN).until("</stream:features>");
         return wire;
     }
 

@@ -1,7 +1,6 @@
 package org.trestle.feature.ldap;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,18 +31,15 @@ import org.trestle.base.crypto.Hmac;
 import org.trestle.base.time.Timers;
 import org.trestle.feature.cleanup.CleanupFixture;
 import org.trestle.feature.groups.SharedRosterSync;
+import org.trestle.feature.roster.ContactServers;
 import org.trestle.feature.support.TestConsole;
 import org.trestle.runtime.console.CommandDefinition;
-import org.trestle.server.RealServers;
 import org.trestle.server.ReusingKeyDerivation;
 import org.trestle.server.TestCluster;
 import org.trestle.server.Wire;
 
 /** A complete server whose domain can be connected to an LDAP server in this process, and the console for it. */
-public abstract class LdapFixture extends RealServers {
-    public static final String OPEN =
-            "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>";
-
+public abstract class LdapFixture extends ContactServers {
     public final TestLdapServer ldap = new TestLdapServer();
 
     /** The vCard properties that were written, as text, in order. */
@@ -195,28 +191,5 @@ public abstract class LdapFixture extends RealServers {
 
     private static String outcome(String response) {
         return response.startsWith("<success") ? "success" : response.replaceAll("<failure [^>]*><([a-z-]+).*", "$1");
-    }
-
-    public static String roster(Wire client) throws IOException {
-        return client.send("<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>")
-                .until("<iq [^>]*id='roster'.*?</iq>")
-                .group();
-    }
-
-    public static void addContact(Wire client, String jid, String group) throws IOException {
-        client.send("<iq type='set' id='add'><query xmlns='jabber:iq:roster'><item jid='" + jid + "'><group>" + group
-                        + "</group></item></query></iq>")
-                .until("id='add'");
-    }
-
-    public static void assertConnected(Wire client) throws IOException {
-        client.send("<iq type='get' id='alive'><ping xmlns='urn:xmpp:ping'/></iq>")
-                .until("id='alive'");
-    }
-
-    public static void assertContains(String text, String... parts) {
-        for (String part : parts) {
-            assertTrue(text.contains(part), () -> part + " is missing from " + text);
-        }
     }
 }
