@@ -14,7 +14,7 @@ import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.UserSession;
 
 /** The presence rules of a server on which nobody has contacts.  The core cannot run without such rules. */
-final class PresenceWithoutRosters implements Feature, PresenceRules {
+public final class PresenceWithoutRosters implements Feature, PresenceRules {
     private PresenceExtension extension = PresenceExtension.NONE;
 
     @Override

@@ -9,7 +9,7 @@ import org.trestle.xmpp.ping.PingFeature;
 
 /** The features of the servers in a test. */
 public interface TestFeatures {
-    /** Returns the features of the module that runs the test. The fixtures of the module {@code features} register all of them. */
+    /** Returns the features of the module that runs the test. Above the core, {@code TestCapabilities} supplies them. */
     static TestFeatures ofModule() {
         return ServiceLoader.load(TestFeatures.class)
                 .findFirst()
