@@ -230,16 +230,16 @@ final class SettingsFileTest {
     @Tag("selection")
     void anAmbiguousSecretIsRefusedUnlessTheClusterHasIt() throws IOException {
         String file = BRIDGE + "operators.ops { role = admin, password.file = secret }";
-        operator.save("secret", "ADMIN_PASSWORD=\n");
+        operator.save("secret", "ADMIN_PASSWORD=kq7Zr2vXp9\n");
         assertTrue(refusal(file).matches("(?s).*cb1.secret: .*# verbatim.*ops.password: .*# verbatim.*"));
-        operator.save("secret", "# verbatim\nADMIN_PASSWORD=\n");
+        operator.save("secret", "# verbatim\nADMIN_PASSWORD=kq7Zr2vXp9\n");
         assertTrue(operator.apply(node, file, ""));
 
-        operator.save("secret", "ADMIN_PASSWORD=\n");
+        operator.save("secret", "ADMIN_PASSWORD=kq7Zr2vXp9\n");
         assertFalse(operator.apply(node, file, ""));
         assertTrue(operator.run(node, "settings diff s.conf").contains("keeps its secret for operators.ops.password"));
         assertTrue(operator.apply(node, file.replace("admin", "audit"), ""));
-        operator.save("secret", "OTHER_PASSWORD=\n");
+        operator.save("secret", "OTHER_PASSWORD=kq7Zr2vXp9\n");
         assertTrue(refusal(file).contains("# verbatim"));
     }
 
