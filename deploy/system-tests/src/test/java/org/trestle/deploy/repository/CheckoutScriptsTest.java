@@ -82,7 +82,7 @@ final class CheckoutScriptsTest {
         assertTrue(maven.toFile().setExecutable(true));
         assertEquals(
                 Shell.run(maven.toString()),
-                Shell.run("env", "PATH=" + checkout + ":" + System.getenv("PATH"), "../.ci/lint"));
+                Shell.run("env", "PATH=" + checkout + ":" + System.getenv("PATH"), "PYTHON=true", "../.ci/lint"));
     }
 
     @Test
