@@ -37,6 +37,10 @@ import org.trestle.protocol.xml.Token;
  * stanzas as in any outage. Even that can be too late, so such a program must react when it gets the lease.
  *
  * <p>A program that keeps timing out on its handshake is answered without an invitation, and stays a standby while it sends only presence.
+ *
+ * <p>If a standby's header has a version, the stream withholds its own header instead of the handshake, because xmpp.js never recovers from a
+ * late handshake. The secret is then checked only at the invitation, and the newest one is presumed until then. In an outage, the handshake is
+ * answered after 4 s, because mu-conference stays mute after 5 s.
  */
 final class LocalComponentStream extends LocalStream {
     /** A program may drop the pings that arrive while it starts. One that keeps them must not find many. */

@@ -37,6 +37,10 @@ import org.trestle.protocol.xml.Element;
  * A stream to the cluster that outlasts its connections. It finds the nodes, notices a silent or stalled one, and resends what that
  * node had not acknowledged. {@link ComponentLink} and {@link ClientLink} add the two protocols. A link has neither
  * sockets nor a clock of its own, and is confined to one thread.
+ *
+ * <p>A node that has not acknowledged a stanza for 6 s is left only when another one answers. That time doubles, up to 48 s, while the other
+ * nodes do no better. The stream errors for a program use only the conditions that RFC 3920 has too, because some libraries fail on the
+ * others.
  */
 public abstract class FailoverLink {
     private static final Logger log = LoggerFactory.getLogger(FailoverLink.class);

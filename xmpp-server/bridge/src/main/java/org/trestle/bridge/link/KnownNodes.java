@@ -14,6 +14,8 @@ import org.trestle.protocol.connector.NodeList;
 /**
  * The addresses and certificates of the nodes: those in the configuration, followed by those that the cluster has
  * reported and those in DNS. All links of a process share one instance, on their thread.
+ *
+ * <p>A refusal from a server that has not proved its membership is reported only if most addresses agree.
  */
 public final class KnownNodes {
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);

@@ -8,6 +8,9 @@ import org.trestle.protocol.connector.PingHabit;
 /**
  * What the connector expects of the program of one address. It outlasts the program's streams, so that a recovery which has failed is
  * not repeated unchanged: the timeout that has ended it doubles. Confined to the links' thread.
+ *
+ * <p>The response timeout doubles, up to an hour, if a promoted program is replaced as unresponsive within 25 timeouts, and returns when it
+ * has worked for as long. The start timeout is a tenth as long if the active program has answered its first ping at once.
  */
 public final class ProgramPolicy {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);

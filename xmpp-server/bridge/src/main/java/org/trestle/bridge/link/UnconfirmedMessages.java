@@ -16,6 +16,9 @@ import org.trestle.protocol.stanza.StanzaError;
  * The addresses of the messages that a program has been sent, until it answers a later ping. If it hangs or exits before that, they are
  * returned to their senders. They are not passed to its successor, which a message that has crashed the program would crash too. The
  * cluster is told which they are, and returns them if the connector fails.
+ *
+ * <p>A component that ignores pings confirms its messages by reading them from its socket, which is checked once a second for about the last
+ * 1,000. That cannot be seen for a program in another network namespace, and is then assumed.
  */
 final class UnconfirmedMessages {
     private static final StanzaError UNCONFIRMED = StanzaError.of(

@@ -15,6 +15,9 @@ import org.trestle.xmpp.stream.XmppStream;
 
 /**
  * This node's {@link ConnectorNote}s. Each kind has its own limits, so unauthenticated peers displace no other note. Thread-safe.
+ *
+ * <p>A node remembers 128 refused connectors without the secret and 128 with it, and of each, 16 per IP address. A refusal is shown until a
+ * minute after the last attempt.
  */
 public final class ConnectorNoteStore {
     /** A refused program tries again within this time, unless it has given up. */

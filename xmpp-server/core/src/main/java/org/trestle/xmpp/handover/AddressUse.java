@@ -8,7 +8,12 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
-/** What a stanza in either direction means for the state that a bridge has at one of its addresses. */
+/**
+ * What a stanza in either direction means for the state that a bridge has at one of its addresses.
+ *
+ * <p>A join is available presence with a resource or a MUC element. A Jingle session lasts until either side refuses or terminates it or the
+ * user leaves, and at most 12 hours for a user of another server.
+ */
 public enum AddressUse {
     /** An answer, an error or a departure, which creates no state. */
     NONE,

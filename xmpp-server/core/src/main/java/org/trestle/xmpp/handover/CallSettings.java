@@ -24,6 +24,10 @@ import org.trestle.xmpp.placement.AddressHome.Protection;
 /**
  * The configuration and the affiliations that a bridge has accepted for one call (XEP-0045 9 and 10), and the requests that give them to
  * another instance. It is a mutable copy of a part of a row.
+ *
+ * <p>A nickname in a request stands for the occupant who has it. Of a request with several items, the record takes the first, and those that
+ * the sender's recorded affiliation allows, because Prosody applies only the first. An invitation to a members-only room adds a member, and
+ * presence does so only in a persistent room.
  */
 final class CallSettings {
     /** The limit of the configuration, and of a request. */

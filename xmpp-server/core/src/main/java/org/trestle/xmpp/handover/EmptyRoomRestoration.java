@@ -20,6 +20,9 @@ import org.trestle.protocol.stanza.Stanza;
  *
  * <p>A home that has restarted gets the settings only if it has lost a persistent room, and opens even if it refuses them. A room
  * without a known owner gets no visit, and moves only to an instance that has it in storage.
+ *
+ * <p>If the instance has an old copy, the visit first asks in the names of the creator and of the last eight former owners to give it to the
+ * present owner.
  */
 final class EmptyRoomRestoration {
     /** The IDs of the queries that a home gets outside a visit, and at its beginning. */

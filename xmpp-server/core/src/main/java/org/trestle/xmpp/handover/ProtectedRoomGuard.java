@@ -32,6 +32,9 @@ import org.trestle.xmpp.placement.Pools;
  * Keeps the stanzas for a protected room from an instance of a pool that may lack the room's settings. The node with that instance's
  * connection runs the {@link EmptyRoomRestoration}. A room that no other instance accepts waits for its home, and one whose home
  * reports it as temporary ceases to be protected. Thread-safe.
+ *
+ * <p>If no form has declared a room temporary, the server asks its home with disco#info about 3 s after the call, and every 10 minutes while
+ * the record is incomplete and the answer unknown. A room with a gap moves nowhere, because shared storage cannot be told from an old copy.
  */
 public final class ProtectedRoomGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ProtectedRoomGuard.class);

@@ -37,6 +37,9 @@ import org.trestle.protocol.jid.Jid;
  * The table of {@link Lease}s, by their {@link LeaseAddress}es. Every change is conditional on the row
  * that it was derived from, so no timeout can give an address two holders. A standby is first invited, and gets the lease only when
  * its {@link Readiness} suffices, so a holder is never replaced by a program that does not work. Thread-safe.
+ *
+ * <p>A program that has just connected gets a vacant lease without an invitation, so a hung or slow standby never delays a restarted instance.
+ * A holder that must yield has 4 s for that, and 15 s more if its connector runs {@code demote}.
  */
 public final class ConnectorLeases {
     public static final String TABLE = "connector-leases";

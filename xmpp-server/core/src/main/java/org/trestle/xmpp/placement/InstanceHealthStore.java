@@ -21,6 +21,9 @@ import org.trestle.protocol.jid.Jid;
 /**
  * The outcomes of the new calls of each instance of a pool, and the suspicions that follow from them. An instance is suspected only
  * while another serves the kind of call that it fails. A row belongs to one session. Stateless and thread-safe.
+ *
+ * <p>A suspicion needs the failures of three accounts at three addresses, or of an admission that a second instance grants. It ends with a
+ * successful call, with a new stream, when the others fail too, or after a minute. Each further failure adds a minute, up to seven.
  */
 public record InstanceHealthStore(Tables tables, Timers timers) {
     /** Each further failure prolongs a suspicion by this time. */

@@ -47,6 +47,9 @@ import org.trestle.xmpp.route.bus.Envelope;
 /**
  * Gives each address of a pool one {@link AddressHome}, and begins its calls there. The first stanza in either direction waits for that
  * commit. A home changes only when the address is used while its instance is absent, is draining or has failed there. Thread-safe.
+ *
+ * <p>An address stays new while it has only refused queries. Another instance that starts or proposes (XEP-0353) a Jingle call from an idle
+ * address becomes its home, unless it is a protected room. An address that nodeprep would turn into one with a home is refused.
  */
 public final class HomeAssigner implements AutoCloseable {
     private static final StanzaError ALL_DRAINING = StanzaError.of(

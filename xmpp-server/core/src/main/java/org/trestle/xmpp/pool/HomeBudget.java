@@ -22,6 +22,9 @@ import org.trestle.xmpp.placement.Pools;
 /**
  * Limits the {@link AddressHome}s, including the settings that are kept for them. Addresses that no instance has accepted are forgotten
  * first, and then those of the creator with the most. A persistent room is never forgotten, so its creator is limited instead. Thread-safe.
+ *
+ * <p>The homes take a quarter of the state's share for rooms, and the rooms with settings keep half of that. One account's persistent rooms
+ * may take as much as all of them leave free, and they can grow to three quarters of the budget.
  */
 final class HomeBudget implements AutoCloseable {
     private static final int ROW_BYTES = 384;

@@ -33,6 +33,9 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
  * Watches how the instances on this node's connections answer their new calls, and records that in the {@code InstanceHealthStore} and in
  * the call's home. An error that blames the caller says nothing about the instance, and a stranger's failure only redirects its own retry.
  * Thread-safe.
+ *
+ * <p>At an address that the instance has served before, silence, a Jingle session's failure and a stranger's failure at a protected room move
+ * the address only if the instance is suspected, because a working program causes these too.
  */
 public final class OutlierDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OutlierDetector.class);

@@ -48,6 +48,8 @@ import org.trestle.xmpp.placement.Pools;
  * Keeps the {@link CallPlacement}s in step with the instances and the participants. It passes on the calls of an instance that has gone
  * or must give them up, and ends the placements of calls that are over. The node with a bridge's newest connection does this, or every
  * node if there is none. Each write is conditional, and a step that has failed is repeated by the next tick. Thread-safe.
+ *
+ * <p>A placement ends 30 s after its last user, or after an admission if nobody joins.
  */
 public final class PoolMaintainer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolMaintainer.class);

@@ -15,7 +15,13 @@ import org.trestle.xmpp.lease.Lease;
 import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.placement.Pools;
 
-/** Names each address at which two programs or connectors claim one name, for as long as they do. Thread-safe. */
+/**
+ * Names each address at which two programs or connectors claim one name, for as long as they do. Thread-safe.
+ *
+ * <p>The cases are a connector with the name of an active one, two standbys with one name, two programs that keep replacing each other at one
+ * connector, and a direct connection beside the holder of the lease. Direct connections from several addresses raise no alarm, because they
+ * may be the spare connections of one program.
+ */
 final class NameConflictAlarms implements AlarmTracker.Source {
     static final String TYPE = "xmppNameConflict";
 

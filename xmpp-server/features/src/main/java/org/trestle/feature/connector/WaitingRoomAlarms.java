@@ -14,7 +14,11 @@ import org.trestle.xmpp.handover.ProtectedRooms;
 import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.placement.Pools;
 
-/** Names the rooms of a pool that are known to wait for their home, in one alarm for each home. Thread-safe. */
+/**
+ * Names the rooms of a pool that are known to wait for their home, in one alarm for each home. Thread-safe.
+ *
+ * <p>A room with an incomplete record counts as certain only after an attempt to move it has failed.
+ */
 final class WaitingRoomAlarms implements AlarmTracker.Source {
     static final String TYPE = "xmppRoomsWaiting";
 

@@ -22,6 +22,9 @@ import org.trestle.runtime.shell.ConsoleException;
 /**
  * The configuration file that an {@code init} command writes: in the node's data directory, or with {@code --output} on the
  * operator's side. The operator's edits in an existing file are kept. Its methods block.
+ *
+ * <p>A comment with checksums shows which generated values were edited. In a file without it, all generated values are updated, and the
+ * earlier ones are kept as comments.
  */
 public final class GeneratedConfigFile {
     private final ConsoleRequest request;
