@@ -50,6 +50,17 @@ import org.trestle.xmpp.route.bus.Envelope;
  * </ol>
  *
  * <p>Thread-safe. A method with an endpoint runs on that endpoint's event loop.
+ *
+ * <p>A stanza becomes owed after 200 ms, or at once if its sender has owed stanzas already or is resuming. The delay only saves the
+ * replication of stanzas that are confirmed at once. A presence for one of several sessions is never owed, nor is a broadcast for a session. A
+ * single node acknowledges at once, and its waiting stanzas become owed when their sender ends.
+ *
+ * <p>A session claims when it binds a resource that its client has chosen, and after a move. A component does so with its first sequence
+ * request on a connection, and another server when it enables acknowledgements.
+ *
+ * <p>A node that was declared lost leaves a sender's stanzas for a component to its standby if that has all the owed ones, and discards the
+ * unacknowledged ones behind them, as a crash would. A node returns an owed stanza only when its standby knows that. If another node may have
+ * a copy, the error says that the outcome is unknown.
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals of CustodyUpdate.Answer are part of the protocol between nodes.
 public final class Custody implements ClusterSessionDirectory.Listener {

@@ -13,6 +13,9 @@ import org.trestle.base.time.Timers;
  *
  * <p>In a reconnect storm, most of the remaining clients are waiting for their turn. Adopting their sessions would move each one
  * twice, and delay them all. The standby therefore waits longer while the storm lasts. Thread-safe.
+ *
+ * <p>The wait is never extended for a service account. A sender's node adopts a session after 250 ms if that sender's next archived or room
+ * message must follow a queued stanza; in a storm, it does so for at most one session for every 20 that move.
  */
 final class AdoptionScheduler {
     static final Duration DELAY = Duration.ofSeconds(10);

@@ -42,6 +42,11 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * Moves sessions from other nodes to this one, either because the client resumes here or because this node adopts a
  * detached session. One log entry moves the session in the directory, and this node then fetches the state from the
  * node that last had it.
+ *
+ * <p>The entry is committed once the standby of a running node has the session's snapshot. If the previous node is running, this one waits 150
+ * ms for the stanzas that it forwards. If it fails, this one waits until the other nodes have resent theirs. After a failure, that wait
+ * applies only if a session has left a running node in the last 25 s. If this node fails during the move, its standby fetches the state from
+ * the previous node again.
  */
 final class SessionMigration implements RemoteResumption {
     private static final Logger LOG = LoggerFactory.getLogger(SessionMigration.class);

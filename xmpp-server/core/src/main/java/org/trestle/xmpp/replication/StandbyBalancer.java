@@ -10,6 +10,9 @@ import org.trestle.cluster.api.StandbyAssignment;
 /**
  * Returns this node to its preferred standby, which may have been unavailable when the node chose one. Copying all sessions
  * competes with a failover, so the change waits until the cluster has settled.
+ *
+ * <p>The node returns 2 to 4 s after that member is back. It replicates to both standbys until the change is recorded in the log, and the
+ * previous one removes its replicas within 30 s.
  */
 final class StandbyBalancer {
     private static final Duration INTERVAL = Duration.ofSeconds(2);

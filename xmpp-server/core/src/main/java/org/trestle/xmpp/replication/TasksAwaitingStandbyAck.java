@@ -13,6 +13,9 @@ import org.trestle.base.time.Timers;
  * Delays tasks until the standby node has acknowledged the replication records that were sent before them. If the
  * standby stops answering, this node checks that it still has a quorum by committing a log entry. If the commit
  * succeeds, the tasks run without the acknowledgement. Each event loop has its own instance, which is confined to it.
+ *
+ * <p>The wait lasts 0.6 s, or 5 s if the standby answers pings. The node does not continue without it while a witness leads. If only their
+ * link is broken, it waits up to 8 s for one of the two to withdraw, because its own replicas may be needed.
  */
 final class TasksAwaitingStandbyAck {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);

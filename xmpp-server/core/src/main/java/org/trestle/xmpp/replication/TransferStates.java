@@ -14,7 +14,12 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.sm.ResumableStream;
 
-/** Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe. */
+/**
+ * Provides the state of the sessions that have moved away from this node, by the ID of the move. Thread-safe.
+ *
+ * <p>Before a timer discards a state, a replica or the stanzas that were collected for a move, it asks the new node whether the session is
+ * restored.
+ */
 final class TransferStates {
     /** How long the state of a session can be fetched at least. It is kept for as long as the move is unfinished. */
     private static final Duration RETENTION = Duration.ofSeconds(30);

@@ -24,6 +24,10 @@ import org.trestle.cluster.api.Tables;
  * <p>A commit that is sent while a message is in flight therefore requires that message to be in the log. When a message fails, its
  * successors fail too, and all are submitted again in order. A message is refused only for a lasting reason, and the next one then
  * waits until the standby has the error. Confined to the session's event loop.
+ *
+ * <p>Two rows hold the numbers of a session's last room message and last archived message. One message of up to 64 KiB may go into the log
+ * without waiting for the standby if all earlier stanzas are settled, because the next node finds it by its row. If a row names a later
+ * message, the node had continued without its standby, and the session ends. A room message of more than 224 KiB is not chained.
  */
 final class CommitChain {
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);

@@ -25,6 +25,9 @@ import org.trestle.xmpp.session.HandledStanzaCounter;
  * Recipients filter replayed and resent stanzas by sequence number. Only a {@link PendingResumption} reports a count earlier.
  *
  * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
+ *
+ * <p>An acknowledgement takes about 0.1 s, of which the count waits up to 50 ms to share a frame with other records. If the recipient's node
+ * is in the sender's site, it must also have replicated the stanza to the other site. After 3 s, those stanzas that are safe are acknowledged.
  */
 public final class InboundAckTracker implements HandledStanzaCounter {
     /**

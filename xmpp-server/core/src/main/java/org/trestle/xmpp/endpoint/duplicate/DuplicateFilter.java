@@ -17,6 +17,9 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilterEntry.Kind;
  * <p>The filter records the numbers that have arrived, and infers nothing from their order, so it does not mistake a late
  * stanza for a duplicate. Its memory is limited, but it knows which numbers of a sender it {@linkplain #hasForgotten has
  * forgotten}.
+ *
+ * <p>An offline or rerouted message keeps its number. An error carries the number of the stanza that it refuses, so a later copy of that
+ * stanza is dropped. The numbers take at most 512 KiB for all senders, and the highest number of 24,576 further senders is kept.
  */
 public final class DuplicateFilter {
     /** The number of senders that are tracked. The least recently used one joins the {@link EvictedSenders}. */

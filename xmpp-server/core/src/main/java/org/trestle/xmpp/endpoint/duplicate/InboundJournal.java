@@ -24,6 +24,9 @@ import org.trestle.protocol.stanza.StanzaCodec;
  * effect. After a move, a stanza with one of these fingerprints gets the number of its first copy, and any other stanza
  * gets an unused number. Streams from other servers have this journal, and sessions have a {@link ReplayJournal}. This class is
  * not thread-safe.
+ *
+ * <p>An entry is forgotten when the peer passes it over, or resends nothing for a minute. A node that resumes the stream also asks the others
+ * which of its stanzas they have refused, and does not deliver those.
  */
 public final class InboundJournal {
     /** The size at which the stream must stop reading until stanzas have been acknowledged. */

@@ -11,6 +11,9 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
  * The components that have lost a connection, and are expected back. Their stanzas wait for them. If the cluster has ended the last
  * connection, the wait is a <em>grace period</em>, in which the component's presence stays valid too: its program still has its calls, and
  * will not announce them again. A lease has this effect for a connector. Thread-safe.
+ *
+ * <p>The log entry that removes a connection says whether the cluster has ended it, so every node begins the same grace period. A node that is
+ * drained or stopped removes the connection first, ends its stream 100 ms later, and reads on until the component closes it.
  */
 public final class AwaitedComponents {
     /** The first tick may follow at once, so a component has between 10 and 11 s. */

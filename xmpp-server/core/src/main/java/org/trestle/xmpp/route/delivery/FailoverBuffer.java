@@ -46,6 +46,9 @@ import org.trestle.xmpp.session.FailoverRouting;
  * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
  * adopts the session and receives the buffered stanzas. New stanzas also wait here during an
  * {@linkplain UnsettledMoves unsettled move}, and forwarded ones while a login on this node replaces their session.
+ *
+ * <p>An event loop buffers at most 16 MiB for all sessions. Results, errors and unavailable presence get another MiB for each recipient, and
+ * beyond that the session ends.
  */
 public final class FailoverBuffer implements ClusterSessionDirectory.Listener {
     /** The buffer limit of one event loop. */

@@ -24,6 +24,9 @@ import org.trestle.xmpp.session.PresenceRules;
 /**
  * Decides whether a routed presence is delivered, and reports it to the tracker for its kind of recipient. A method with an endpoint
  * runs on that endpoint's event loop. Its parts are described in docs/contributing/failover-internals.md.
+ *
+ * <p>A probe cannot repair a lost departure, because an ended session does not answer, so each kind of recipient has a record. The unavailable
+ * presence of an ended sender is dropped if it would hide a newer session with the same address, or only repeat the server's announcement.
  */
 public final class PresenceTracker {
     public static final StanzaError TOO_MANY_SENDERS = StanzaError.of(

@@ -26,7 +26,13 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAvailabilityCodec;
 
-/** The rules for stanzas that a session had not acknowledged when it ended (XEP-0198 5), and for those that arrive too late. */
+/**
+ * The rules for stanzas that a session had not acknowledged when it ended (XEP-0198 5), and for those that arrive too late.
+ *
+ * <p>A session that replaces another gets that one's unacknowledged messages and IQ results. Of the other stanzas for a predecessor, a message
+ * gets a delay stamp, a request is returned, and presence is dropped. A new session's messages of the first 30 s, up to 4 MiB, are kept until
+ * its client sends something, because it cannot enable acknowledgements before they arrive.
+ */
 public final class UndeliveredStanzaPolicy {
     private static final String DELAY = "urn:xmpp:delay";
 

@@ -38,6 +38,9 @@ import org.trestle.xmpp.session.SessionAvailabilityCodec;
  *
  * <p>Every node caches each departure that anybody may need, whether or not it had that session's presence. A session that
  * moves here gets the changes of the time before its move again.
+ *
+ * <p>This path does not probe after a failure, because that would cost two stanzas for each pair of contacts. The session's next node repeats
+ * the last 30 s, or everything if the client was behind.
  */
 public final class PresenceBroadcaster
         implements PresenceBroadcasts,

@@ -28,6 +28,13 @@ import org.trestle.xmpp.stream.StreamError;
 /**
  * Sends the stanzas of one outbound link, on the node that owns the link. It connects to the remote server, retries
  * after failures, and bounces the stanzas that cannot be delivered. Confined to the event loop.
+ *
+ * <p>The queue is replicated to one standby in a cluster of three, and to two in a cluster of five. A stanza is acknowledged only when they
+ * all have it. While a link changes its owner, each node buffers its stanzas unacknowledged, and a drained node first waits for the other
+ * server's acknowledgements.
+ *
+ * <p>A link that cannot resume its stream repeats the unacknowledged stanzas. That happens if a node fails together with its standby, or if
+ * the link has used a bidirectional stream of the other server, which it does only when it cannot connect itself.
  */
 final class LinkSender {
     private static final Logger LOG = LoggerFactory.getLogger(LinkSender.class);
