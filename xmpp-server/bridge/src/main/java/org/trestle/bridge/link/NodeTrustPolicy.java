@@ -15,9 +15,7 @@ import org.trestle.runtime.pki.MemberCertificateSelector;
  * <p>Once the cluster's CA is known, a server must have a certificate from it. A cluster that was rebuilt from a backup or
  * a survivor has a new CA, but the same certificates for clients. The last known ones are therefore accepted while no
  * address leads to a member. Until a CA is known, they are always accepted, and so is the host's trust store.
- *
- * <p>Without a configured CA, the fingerprints and the host's trust store apply until the CA is learned, which never happens behind a proxy
- * with its own certificate.
+ * Behind a proxy with its own certificate, the CA is never learned.
  */
 final class NodeTrustPolicy {
     private final KnownNodes nodes;
