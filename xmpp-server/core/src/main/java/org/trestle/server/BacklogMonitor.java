@@ -21,6 +21,9 @@ import org.trestle.xmpp.lease.LeaseAddress;
 /**
  * Decides which recipients have a lasting backlog on this node, and logs them. It reads what the event loops have measured in their
  * periodic checks, so it never waits for one. Thread-safe.
+ *
+ * <p>A backlog lasts from when its oldest stanza has waited 10 s until none has waited 5 s. It is logged when it begins, every 5 minutes, and
+ * when it ends, for at most 10 clients and 10 other servers a minute. The queue of a detached client is normal, and does not count.
  */
 final class BacklogMonitor {
     static final Duration REMINDER_INTERVAL = Duration.ofMinutes(5);

@@ -20,6 +20,9 @@ import org.trestle.xmpp.stream.InputState;
 /**
  * Makes a peer wait while its previous session or connection, on any node, handles the stanzas that it has sent before it left.
  * A script that runs twice would otherwise discard or overtake the end of its first batch. Thread-safe.
+ *
+ * <p>A new login with the same resource gets {@code resource-constraint} after 20 s. A client that closes before the result of its binding
+ * gets another resource if its own is in use, so that it cannot replace its own later session.
  */
 public final class FinalInputBarrier {
     /** A request has an endpoint's ID or a component's {@link Endpoint#audience}. The answer has a line with each busy ID. */

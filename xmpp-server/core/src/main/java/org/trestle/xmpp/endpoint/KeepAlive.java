@@ -7,6 +7,9 @@ import org.trestle.xmpp.stream.StreamError;
 /**
  * Detects a dead peer (RFC 6120 4.6.1). An idle peer is sent a whitespace keepalive, then pinged, and finally
  * disconnected. Confined to the event loop of the endpoint.
+ *
+ * <p>A gateway need not answer, as long as its host acknowledges the packets. On Linux, a peer that reads a backlog slowly has a further
+ * second per 4 KiB to answer.
  */
 final class KeepAlive {
 

@@ -8,6 +8,9 @@ import org.trestle.xmpp.session.SessionPushWakeupHook;
 /**
  * Decides when a client is asked to acknowledge its stanzas (XEP-0198 4), and notices when it does not answer. Confined to the
  * session's event loop.
+ *
+ * <p>It asks after 16 stanzas, 64 KiB or one second. It waits up to five seconds if a resumable session without push notifications has
+ * received only presence, room messages and responses, and memory is not short.
  */
 final class AckRequester {
     /**

@@ -13,6 +13,10 @@ import org.trestle.xmpp.route.DomainKind;
 /**
  * Decides which accounts have an archive, and which conversations it holds. By default these are the conversations with
  * other accounts, users of remote domains, the contacts of gateways and the occupants of rooms. Thread-safe.
+ *
+ * <p>In preferences, a full JID takes precedence over a bare one, and {@code never} over {@code always}. A gateway's domain stands for all of
+ * its contacts. A private message in a room is archived under the occupant's address. Equal copies that a room or a gateway sends to each of a
+ * user's devices within 30 s are archived once.
  */
 final class ArchivePolicy {
     private final FeatureContext context;

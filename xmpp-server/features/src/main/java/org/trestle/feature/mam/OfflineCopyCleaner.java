@@ -23,6 +23,8 @@ import org.trestle.xmpp.feature.MessageStorageHooks;
 /**
  * Deletes the offline copies of the messages that a client reads from its archive. A copy is deleted only after a read
  * has shown that the archive still has the message, because the retention or the quota may have removed it. Thread-safe.
+ *
+ * <p>A query deletes the copies in its page. An unfiltered forward query up to the newest message deletes all copies since its start.
  */
 final class OfflineCopyCleaner {
     private final Store store;

@@ -40,6 +40,10 @@ import org.trestle.net.peer.ConnectionPeer;
  * of a fixed number of slots. This bounds the load when the bottleneck is elsewhere, such as in key derivation or the
  * replicated log. A slot {@linkplain HandshakeSlotTimeout expires} if the node waits too long for the client, so slow clients
  * cannot occupy all slots.
+ *
+ * <p>Of the admissions, reserved networks and the Jitsi focus get half, addresses that have just lost a resumable session on this node and web
+ * clients that have completed TLS a third, and all others a sixth. A refused client that begins with TLS gets a TCP reset, so that it does not
+ * report a TLS error.
  */
 public final class ConcurrentHandshakeLimiter {
     public static final LimitedResource HANDSHAKES = LimitedResource.count(

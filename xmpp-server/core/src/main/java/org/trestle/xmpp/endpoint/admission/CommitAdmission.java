@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Turns follow start-time fair queuing. Each sender has a virtual time that advances with its work, and the stream
  * that has paused at the lowest one goes next. All streams of a user on this node count as one sender.
  * Bindings, resumptions and the cluster's own commands need no turn. Thread-safe.
+ *
+ * <p>Call bridges and the Jitsi focus do not wait while their stanzas fill at most half of the queue, and otherwise have the share of 64
+ * clients. A gateway or a stream of another server has that of eight.
  */
 public final class CommitAdmission {
     /** The kinds of stream, by the virtual time that one unit of their work takes. */

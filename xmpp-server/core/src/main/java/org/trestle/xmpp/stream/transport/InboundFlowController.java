@@ -23,6 +23,11 @@ import org.trestle.xmpp.stream.InputState;
  * stanzas. The end of the connection queues behind the input, so closing neither loses stanzas nor evades the backpressure.
  *
  * <p>Both parsing and handling stop when the connection has used its slice of the loop's time, and continue in its next turn.
+ *
+ * <p>A slowed sender is not disconnected for late answers, and its acknowledgements overtake its waiting stanzas. Behind a backlog of 16 KiB,
+ * small input is read only every 250 ms, unless it comes from a call bridge or an acknowledgement is needed. Beyond the budget,
+ * acknowledgements cannot be seen. Input is then handled only while the client's host accepts the output, and only the newest 2,500 stanzas or
+ * 2 MiB are kept for a resumption, apart from requests and unstored direct messages.
  */
 public final class InboundFlowController {
     private static final Logger LOG = LoggerFactory.getLogger(InboundFlowController.class);

@@ -17,6 +17,8 @@ import org.trestle.xmpp.endpoint.batch.LogDeliveryQueue;
 /**
  * Decides when a room join is processed. Every join must first be admitted by {@link ConcurrentJoinLimiter}. In a large room,
  * it is then delayed briefly so that it is committed together with other joins.
+ *
+ * <p>A room's queue holds 1,000 joins for 60 s, and the queues take turns, so that a crowd does not delay a small meeting.
  */
 public final class JoinScheduler {
     /**

@@ -19,6 +19,9 @@ import org.trestle.xmpp.policy.JidPriorityClassifier;
  * charge estimates the heap that the row occupies on each node, including its decoded form. An occupant pays for its
  * presence and its messages in the history. All other rows are charged to the creator of the room, or to the meeting
  * itself in the rooms of Jitsi Meet. Thread-safe.
+ *
+ * <p>An occupant costs 1 KiB plus twice its presence, and a message in the history its size plus 0.4 KiB. A room costs its creator at least
+ * 3.5 KiB.
  */
 public final class RoomMemoryQuotaCalculator {
     /**
