@@ -52,12 +52,11 @@ import org.trestle.deploy.upgrade.ReleasedBuild;
 /**
  * Checks the delivery guarantee with unmodified client libraries. Each sends a batch and exits, to Prosody and to three nodes with the
  * default timeouts. Those that resume then chat through a drain, a kill and a power loss of their node, and one floods a room during
- * the kill. Another test lets them chat through a rolling upgrade. {@code -Dtrestle.golden=write} puts the results into the manual.
+ * the kill. Another test lets them chat through a rolling upgrade.
  */
 @Tag("system")
 @Tag("alone")
 final class ClientLibrariesIT {
-    private static final Path PAGE = Path.of("../docs/reference/xmpp.md");
     private static final String READER = "reader@" + ProcessCluster.DOMAIN;
     private static final String ROOM = "flooded@conference." + ProcessCluster.DOMAIN;
     private static final int BATCH = 2000;
@@ -107,7 +106,7 @@ final class ClientLibrariesIT {
         node.start();
         cluster.awaitHealthy();
         chatThrough("power", this::cutPower);
-        publish();
+        printResults();
     }
 
     /**
@@ -427,14 +426,10 @@ final class ClientLibrariesIT {
         System.out.println("measured: " + library.title + " " + cells.get(library));
     }
 
-    private void publish() throws Exception {
+    private void printResults() {
         StringBuilder table = new StringBuilder(
                 "| Library | Batch to Prosody | Batch to Trestle | Drain | Kill | Power loss |\n|---|---|---|---|---|---|\n");
         cells.forEach((library, row) -> table.append("| " + library.title + " | " + String.join(" | ", row) + " |\n"));
         System.out.print(table);
-        if ("write".equals(System.getProperty("trestle.golden"))) {
-            Files.writeString(
-                    PAGE, Files.readString(PAGE).replaceFirst("(?m)^\\| Library \\|.*\n(\\|.*\n)+", table.toString()));
-        }
     }
 }
