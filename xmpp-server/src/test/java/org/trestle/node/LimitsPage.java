@@ -2,7 +2,6 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,9 +17,11 @@ import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.HeapPlan;
 import org.trestle.base.budget.Limit;
 import org.trestle.base.budget.PrincipalClass;
+import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.operations.web.UnknownStateRoute;
 import org.trestle.testing.GeneratedPage;
+import org.trestle.testing.Repository;
 import org.trestle.xmpp.feature.DeclaredHandler;
 
 /** Generates the limits page from the declarations. */
@@ -53,7 +54,7 @@ final class LimitsPage {
 
     private LimitsPage() {}
 
-    static GeneratedPage generate(List<DeclaredHandler> handlers, List<HttpRoute> routes) throws IOException {
+    static GeneratedPage generate() {
         GeneratedPage page = new GeneratedPage("limits.md", "Limits", """
                 A node charges all work to a *principal*, by what the work costs: a read is charged the data that it loads and the time that
                 it takes, not the size of the request. [Limits by feature](#limits-by-feature) has the sizes and counts of each feature.
@@ -137,26 +138,26 @@ final class LimitsPage {
                 A sender with at most 64 KiB in short queues, or with a few recipients of its presence, may exceed the share of its group.
                 """);
         page.text("""
-                The seats of a call go to participants in the order of their arrival, so one holder of the link can take them all. Guests with the same link differ
-                only in their network. A limit per network would refuse an office whose people share one address, and would not stop a holder with
-                several addresses. The owner can always enter a full call. The owner then turns on the waiting room, removes the unwanted participants and admits the
-                invited ones; see [Moderate a call](../how-to/spaces.md#moderate-a-call). Use a waiting room from the start if a link is public.
+                The seats of a call go to participants in the order of their arrival, so one holder of the link can take them all. The owner can always
+                enter a full call and [moderate it](../how-to/spaces.md#moderate-a-call). Use a waiting room from the start if a link is public.
                 """);
-        addRequests(page, handlers, routes);
+        page.section("Requests").text("""
+                An IQ request or a subscription is charged to its principal, and an HTTP request to its network, in the units of `trestle.rates.request-units`.
+                Its most expensive resource decides the cost. Call bridges are exempt, available presence is charged but never refused, and messages cost no units.
+                """);
+        page.row("Resource", "Units");
+        for (RequestCost cost : RequestCost.values()) {
+            page.row(words(cost), Integer.toString(cost.units()));
+        }
         return page;
     }
 
-    private static void addRequests(GeneratedPage page, List<DeclaredHandler> handlers, List<HttpRoute> routes) {
-        page.section("Requests").text("""
-                Each handler declares who may use it and its most expensive resource. Before the handler runs, the node charges that resource's
-                units to the sender's [allowance](#rates). The handler may refuse more senders than its rule does.
-
-                An IQ request is charged to its principal, and an HTTP request to its network. The class of call bridges is exempt. Available presence, non-stanza
-                elements and the end of a subscription are charged, but never refused. So are the responses to the server's own
-                requests, except that those of another server are dropped at its limit. A session's first presence for a component's address costs a
-                replicated write, or is delivered without one. Messages, other directed presence, the HTTP
-                requests of an authenticated BOSH session, WebSocket upgrades and uploads cost no units; their connections and budgets limit them.
-                """);
+    /** Lists the policy of every handler and route, so that a change of one shows in a review. {@code FeatureAbuses} reads the list. */
+    static GeneratedPage handlers(List<DeclaredHandler> handlers, List<HttpRoute> routes) {
+        GeneratedPage page = new GeneratedPage(
+                Repository.file("xmpp-server/src/test/resources/handlers.md"),
+                "Handlers",
+                "Each handler declares who may use it and its most expensive resource. It may refuse more senders than its rule does.\n");
         page.row("Handler", "Open to", "Cost", "Units");
         Map<List<String>, Set<String>> targets = new TreeMap<>(Comparator.comparing(Object::toString));
         for (DeclaredHandler handler : handlers) {
@@ -206,6 +207,7 @@ final class LimitsPage {
                 The parentheses say where the request is sent: to the *server*, to the sender's own *account*, or to another account, of which the sender is a
                 presence *subscriber* or a *stranger*. *Authenticated* includes remote users, *local* excludes them, and *registered* also excludes guests and anonymous users.
                 """);
+        return page;
     }
 
     private static List<String> cells(String name, HandlerPolicy policy) {

@@ -106,8 +106,8 @@ final class ReferencePagesTest {
     void limits(@TempDir Path place) throws Exception {
         Node node = RunningNodeFixture.startNode(place);
         try {
-            LimitsPage.generate(DeclaredHandlers.of(Capabilities.declarations()), node.routes())
-                    .keepWrittenText()
+            LimitsPage.generate().keepWrittenText().verify();
+            LimitsPage.handlers(DeclaredHandlers.of(Capabilities.declarations()), node.routes())
                     .verify();
         } finally {
             node.close();

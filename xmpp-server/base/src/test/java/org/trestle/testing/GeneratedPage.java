@@ -21,7 +21,11 @@ public final class GeneratedPage {
     private boolean inTable;
 
     public GeneratedPage(String name, String title, String introduction) {
-        file = Repository.file("docs/reference/" + name);
+        this(Repository.file("docs/reference/" + name), title, introduction);
+    }
+
+    public GeneratedPage(Path file, String title, String introduction) {
+        this.file = file;
         text.append("<!-- Generated from the code. See CONTRIBUTING.md before you edit this page. -->\n\n# ")
                 .append(title)
                 .append("\n\n")

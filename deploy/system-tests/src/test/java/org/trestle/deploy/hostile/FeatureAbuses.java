@@ -125,14 +125,15 @@ final class FeatureAbuses {
     }
 
     /**
-     * Repeats each request that the limits page lists. That page is generated from the handlers' declarations, so this
+     * Repeats each request that {@code handlers.md} lists. That file is generated from the handlers' declarations, so this
      * abuse includes future features.
      */
     static void repeatEveryRequest(HostileVisitor visitor) {
         StringBuilder requests = new StringBuilder("<inactive xmlns='urn:xmpp:csi:0'/><presence/>");
-        String page = assertDoesNotThrow(() -> Files.readString(Path.of("../docs/reference/limits.md")));
+        String page =
+                assertDoesNotThrow(() -> Files.readString(Path.of("../xmpp-server/src/test/resources/handlers.md")));
         List<MatchResult> handlers = HANDLER.matcher(page).results().toList();
-        assertTrue(handlers.size() > 40, "the limits page lists the handlers");
+        assertTrue(handlers.size() > 40, "handlers.md lists the handlers");
         for (MatchResult handler : handlers) {
             String to = handler.group(4).equals("server")
                     ? ProcessCluster.DOMAIN
