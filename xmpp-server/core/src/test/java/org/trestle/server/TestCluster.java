@@ -77,7 +77,12 @@ import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.UserEventListener;
 import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
-/** Several servers in one process, with the real router, sessions and components on an in-memory log and bus, at the current feature level. */
+/**
+ * Several servers in one process, with the real router, sessions and components on an in-memory log and bus, at the current feature level.
+ *
+ * <p>In the module {@code core}, the servers have only ping and presence without rosters. A {@code Peer} waits until the event loops are idle
+ * after each result, so hold one side back to test a race, as {@code SharedLog.stall} does.
+ */
 public final class TestCluster implements AutoCloseable {
     public static final String DOMAIN = "trestle.test";
     public static final long TIMEOUT_SECONDS = 90;

@@ -12,6 +12,8 @@ import org.trestle.deploy.support.ProcessCluster;
  * {@link SharedClusterIT} all get the same cluster, and a class that runs alone gets a new one. JUnit stops it afterwards.
  *
  * <p>A class uses its own names for accounts, rooms and bridges. It must not stop a node, or leave a setting changed.
+ *
+ * <p>To add a class, nest it in {@code SharedClusterIT}, and add it to the exclusions in {@code deploy/system-tests/pom.xml}.
  */
 final class SharedCluster implements ParameterResolver {
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(SharedCluster.class);

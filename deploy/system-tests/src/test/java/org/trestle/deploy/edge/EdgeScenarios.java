@@ -19,6 +19,8 @@ import org.trestle.deploy.support.Programs;
 /**
  * The base of the scenario classes. The scenarios of one class share a site, which is set up by following the tutorial and is
  * repaired before each scenario. {@code -Dtrestle.keep=true} keeps its directory, with all logs.
+ *
+ * <p>A guest must resume within 3 s after the loss of a node. After that of an edge, it must resume within 5 s, and have video within 10 s.
  */
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -44,6 +44,9 @@ import org.trestle.deploy.support.TestResources;
 /**
  * Records what users send and receive during failures and maintenance, and checks that history against the delivery guarantee. A broken
  * rule always fails the test. {@code deploy/histories} runs it with more cycles.
+ *
+ * <p>Only the faults {@code power-cut} and {@code blackout} lose cached writes. Their nodes run on a FUSE disk, which drops a random half of
+ * the blocks that it had not yet stored.
  */
 @Tag("system")
 final class HistoriesIT {

@@ -49,6 +49,9 @@ import org.trestle.deploy.support.client.RawClient;
  * Applies {@link SiteEvent}s to {@link TwoSites} while one user on each node sends messages. It measures how long the
  * users are interrupted, and checks their history against the delivery guarantee. {@code deploy/histories --sites} runs
  * it with all events.
+ *
+ * <p>All users must be served again within 5 s after a site is killed, and within 10 s after a cut. A call must be back within 10 s, and a
+ * fault of the witness must disconnect nobody. Without {@code --timed}, the lease is 10 s, and each limit is 30 s longer.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 @Tag("system")
