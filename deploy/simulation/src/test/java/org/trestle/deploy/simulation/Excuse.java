@@ -1,6 +1,11 @@
 package org.trestle.deploy.simulation;
 
-/** A documented exception to the delivery guarantee. {@link Guarantee} decides whether one applies to a violation. */
+/**
+ * A documented exception to the delivery guarantee. {@link Guarantee} decides whether one applies to a violation.
+ *
+ * <p>An excuse must follow from the {@code StanzaCopies}, or from a new login of the stanza's own sender or recipient. For a connector, a
+ * single fault excuses no loss and no repetition, unless its peer has logged in again or is a plain component.
+ */
 enum Excuse {
     /** A stanza to or from a plain component, or the error for one, was in a socket that broke, or only on the node that read it. */
     PLAIN_COMPONENT_LOSS,

@@ -23,7 +23,12 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.turn.probe.RelayProbeResult.Outcome;
 import org.trestle.xmpp.lease.ConnectorLeases;
 
-/** One seed in which two instances of a call bridge compete for its lease, while their hosts and the nodes fail. */
+/**
+ * One seed in which two instances of a call bridge compete for its lease, while their hosts and the nodes fail.
+ *
+ * <p>Two instances must never both exchange stanzas, no message may arrive after one of its sender's successor, and every request gets an
+ * answer or an error. One fault of a node must not change the active instance.
+ */
 final class InstanceScenario {
     private static final int EPISODES = 3;
     private static final int TAKEOVER_MILLIS = 10_000;

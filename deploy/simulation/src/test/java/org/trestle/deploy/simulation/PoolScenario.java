@@ -34,7 +34,13 @@ import org.trestle.xmpp.placement.CallPlacementStore;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.placement.Pools;
 
-/** One seed in which the instances of a pool, with the habits of real programs, carry calls while they and the nodes fail. */
+/**
+ * One seed in which the instances of a pool, with the habits of real programs, carry calls while they and the nodes fail.
+ *
+ * <p>A call must be on one instance, an answer must reach the instance that has asked, and a former owner must not be heard. The calls of a
+ * failed instance continue or end in time, and the others lose, repeat and delay nothing. A join that was confirmed in the last 250 ms before
+ * its machine failed need not continue. Programs with {@code CallHabits} must behave together like a single healthy instance.
+ */
 final class PoolScenario {
     private static final int EPISODES = 2;
     private static final Duration RECOVERY_TIME = Duration.ofMinutes(10);
