@@ -20,7 +20,11 @@ import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
-/** Many small meetings over WebSocket, whose participants are spread over the nodes. */
+/**
+ * Many small meetings over WebSocket, whose participants are spread over the nodes.
+ *
+ * <p>The bytes written are a third of what the disk has received, so the host must write nothing else.
+ */
 final class MeetingsWorkload extends LoadLevelSweepWorkload {
     private static final int PARALLEL_OPENINGS = 100;
     private static final int MAX_WRITTEN_BYTES = 1000;

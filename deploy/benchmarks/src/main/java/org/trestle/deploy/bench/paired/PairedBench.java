@@ -32,7 +32,13 @@ import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.runtime.shell.BuildInfo;
 
-/** The entry point of {@code deploy/bench paired}. */
+/**
+ * The entry point of {@code deploy/bench paired}.
+ *
+ * <p>In every second, all clusters deliver the same number of stanzas, at random times and below saturation. Each round starts new processes
+ * and rotates the builds' positions. With fewer than three rounds, the confidence interval is too narrow. Little is batched at these rates, so
+ * frames and wake-ups weigh more than at saturation, and the CPU time of an idle cluster is included.
+ */
 public final class PairedBench {
     public static final String CONDITIONS =
             "Each figure is the CPU time per stanza relative to that of {reference}, with its 95 % confidence interval."

@@ -4,7 +4,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 
-/** The two controls of a paired run, which decide whether it can show a small difference at all. */
+/**
+ * The two controls of a paired run, which decide whether it can show a small difference at all.
+ *
+ * <p>The second cluster of the baseline is unchanged in half of the seconds, and has the {@code PlantedSlowdown} in the others. While a
+ * control is off, the run adds rounds, up to three times as many.
+ */
 public final class PairedControls {
     static final String EQUAL = "Control: equal";
     static final String PLANTED = "Control: " + PlantedSlowdown.PERCENT + " % planted";

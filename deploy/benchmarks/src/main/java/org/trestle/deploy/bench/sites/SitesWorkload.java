@@ -14,7 +14,12 @@ import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
 import org.trestle.deploy.bench.sites.SiteNetwork.Host;
 
-/** Sends messages in rooms that span both sites, at a low rate and at saturation. */
+/**
+ * Sends messages in rooms that span both sites, at a low rate and at saturation.
+ *
+ * <p>Each of 500 rooms has one occupant on every node. One cluster is measured at all round-trip times, from the longest to none, so the
+ * comparison has the longest warm-up.
+ */
 final class SitesWorkload {
     static final int LIGHT_RATE = 100;
 

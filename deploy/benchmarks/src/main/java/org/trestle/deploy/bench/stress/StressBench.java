@@ -21,7 +21,13 @@ import org.trestle.deploy.bench.client.TrafficMeasurement;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
-/** The entry point of {@code deploy/bench stress}. */
+/**
+ * The entry point of {@code deploy/bench stress}.
+ *
+ * <p>The overload begins once the compilers use less than 3 % of the CPU time. The peak is measured before and after it, and the higher one
+ * counts. Each delay of the flushes is compared three times with none, and a sample in which 30 ms on all nodes add less than 15 ms was
+ * disturbed, and is discarded.
+ */
 public final class StressBench {
     public static final String CONDITIONS =
             "{rooms} rooms of five use TLS and resumption, with archives and the default lease. The senders do not wait for"
