@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A name is either a label or a full address. The label {@code irc} has an address directly below each served domain.
  * The name {@code irc.example.org} has exactly that address, whichever domains are served. An address has at most one
  * owner: a served domain precedes a full address, which precedes a label.
+ *
+ * <p>An address beside a served domain whose parent is a top-level domain must be directly below that parent. A component whose server changes
+ * is disconnected.
  */
 public final class ComponentAddresses {
     private ComponentAddresses() {}

@@ -44,6 +44,8 @@ import org.trestle.xmpp.stream.StreamError;
  *
  * <p>A pool has no standby that would ask for a lease. Another instance that has kept working takes that role, so an outage of all
  * instances ends no lease early.
+ *
+ * <p>A standby that was itself cut off from all nodes leaves the holder 8 s to return.
  */
 public final class LeaseMonitor implements ClusterSessionDirectory.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMonitor.class);

@@ -47,6 +47,9 @@ import org.trestle.xmpp.session.UserSession;
  * </ol>
  *
  * <p>In a pool, these steps apply to each call whose {@link CallPlacement} gets another owner. Thread-safe.
+ *
+ * <p>Each node measures the timeout with its own clock. If the successor confirms a join near its end, the user may first be told that they
+ * have left the call, and then that they are in it.
  */
 public final class BridgeHandover implements AutoCloseable {
     public static final StanzaError NOT_READY = StanzaError.of(

@@ -36,6 +36,10 @@ import org.trestle.protocol.xml.Element;
  *
  * <p>A call that cannot be rebuilt in this way is ended. The progress is in the {@link CallRecord}, so the node of the next connection
  * can continue. The steps never overlap.
+ *
+ * <p>Owners come first among the moderators, then admins, then the others in the order in which they joined. If the first participant has
+ * become the owner by creating the room, the last request takes that back. A participant whose session or admission is not ready within 3 s
+ * comes later.
  */
 final class CallReplay {
     static final String ID_PREFIX = "handover-restore-";

@@ -17,6 +17,9 @@ import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 /**
  * The addresses that have recently become unavailable to components. Every node derives them from the log, and repeats them when a
  * component changes its connection, because the previous one may have failed unnoticed. Thread-safe.
+ *
+ * <p>The repetition covers the component's absence and the time for which its previous connection may have been dead: 180 s, or 30 s behind a
+ * connector. A departure from a call is left out if its sender has joined that call again.
  */
 final class ComponentDepartures {
     /** Beyond this limit, the senders with the oldest departures are forgotten. */

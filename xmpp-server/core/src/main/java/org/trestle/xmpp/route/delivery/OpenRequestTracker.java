@@ -37,6 +37,9 @@ import org.trestle.xmpp.session.ClientSession;
  * Returns an error for each IQ request that the holder of a lease has received, and has not answered when its lease ends (RFC 6120
  * 8.2.3). The requester's node keeps the record, because the holder's node may fail with the holder. A session's records are also
  * among its attributes, so they survive its own failover. Thread-safe.
+ *
+ * <p>This covers the requests of the last 2 minutes from local sessions, and from components whose node keeps running, but not those of other
+ * servers' users.
  */
 public final class OpenRequestTracker {
     /** The RPC with which a component's receiving node reports an answer to its other nodes, one of which has the record. */
