@@ -47,6 +47,9 @@ import org.trestle.xmpp.session.ClientSession;
  * older part of the queue has been sent to one connection, on this node or another. The newer part waits for a connection, or
  * for the receipts of one that is no longer active. If a connection is lost, its part is sent again, so the order never
  * changes. A pool has a queue for each call. Confined to the event loop.
+ *
+ * <p>If the component returns on another node while a sender has nearly its whole share of {@code routing-queues} waiting, that node may
+ * return some of the stanzas with {@code resource-constraint}.
  */
 final class ComponentQueue {
     /** The limit while the queue waits for a connection. A component that reads slowly has that of any stream. */
