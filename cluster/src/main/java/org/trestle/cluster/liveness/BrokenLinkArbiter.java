@@ -18,6 +18,9 @@ import org.trestle.cluster.api.StandbyAssignment;
  * <p>A link counts as broken only after <em>both</em> ends have reported it for one and a half leases. A member that is
  * down, paused or isolated reports nothing, and one that has just returned gets that time to connect. Confined to the
  * control executor.
+ *
+ * <p>The leader chooses the node with more broken links, and otherwise a follower, preferably one that is draining or outside its own site. A
+ * broken link to a witness only raises the alarm.
  */
 final class BrokenLinkArbiter {
     /** The latest report of a member. */

@@ -34,6 +34,9 @@ import org.trestle.cluster.transport.PeerTransport;
  *
  * <p>All decisions are made on the control executor. Listeners and waiting callers are notified on a second
  * executor, so their work cannot delay a decision. Queries are thread-safe.
+ *
+ * <p>A lease runs from the time at which the leader sent a request that a quorum answered. A follower's lease is renewed only if the leader
+ * has also heard from it. The leader states that time on the follower's own clock, so a delayed heartbeat does not prolong the lease.
  */
 public final class Liveness implements AutoCloseable {
     /** While this node is not serving, it reports a member as down after this many missed pings. */

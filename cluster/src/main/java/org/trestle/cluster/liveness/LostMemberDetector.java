@@ -12,6 +12,9 @@ import org.trestle.cluster.transport.PeerTransport;
  * The leader's failure detector. It declares a member lost once the member has been silent for the lease time plus a
  * safety margin, or immediately if the member's process has exited or shut down. A member that is heard, but reports that
  * it finds no quorum, counts as silent. Confined to the control executor.
+ *
+ * <p>A new leader waits a full lease before it declares a member lost, and counts only the silence until a quorum last confirmed its
+ * leadership, because a later leader may have renewed the lease.
  */
 final class LostMemberDetector {
     /**

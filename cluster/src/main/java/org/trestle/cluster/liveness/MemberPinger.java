@@ -15,6 +15,8 @@ import org.trestle.cluster.transport.PeerTransport;
 /**
  * Pings the other members periodically. For each one it records the last response, whether its process has exited or
  * shut down gracefully, and its applied index.
+ *
+ * <p>The gossip protocol of Atomix is not used, because it is unencrypted and would be a second failure detector.
  */
 final class MemberPinger {
     static final String SUBJECT = "ping";

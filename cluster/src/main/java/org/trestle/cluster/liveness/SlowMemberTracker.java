@@ -9,6 +9,9 @@ import org.trestle.cluster.api.NodeId;
 /**
  * Finds the members that answer pings but apply log entries late, for example because of a slow disk, so that logins
  * and commands on other nodes do not wait for them. For each member it times one entry at a time. Thread-safe.
+ *
+ * <p>A member is slow if it is 750 ms behind, or took more than 250 ms for three entries in a row. Revocations and operators' changes still
+ * wait for it, for at most the lease. A change that takes a JID from it waits for as long as it answers and serves.
  */
 final class SlowMemberTracker {
     /** A member is slow after this many late entries in a row, and until it applies one in time. */

@@ -14,6 +14,9 @@ import org.trestle.base.io.VersionedEncoding;
  * only if all of them have confirmed that they are new too. A node that does not answer may hold the data of an
  * existing cluster, of which this node was a member until its own disk was lost.
  *
+ * <p>Each request carries an HMAC under the shared secret that is bound to the server's certificate, and the authenticated answer names the
+ * CA.
+ *
  * @param member a node that is already in a cluster; null if none reported that
  * @param unreachable the error for each node that did not answer
  */

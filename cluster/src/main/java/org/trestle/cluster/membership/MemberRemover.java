@@ -6,7 +6,12 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 
-/** Removes members, both failed ones and those that leave voluntarily. */
+/**
+ * Removes members, both failed ones and those that leave voluntarily.
+ *
+ * <p>Another member carries out the removal, because a leader that removed itself would cause an election and could not learn the result. The
+ * last 1,024 removed IDs cannot join again.
+ */
 final class MemberRemover {
     /** The maximum number of recorded removals. The oldest are dropped first. */
     private static final int MAX_REMOVAL_RECORDS = 64;

@@ -23,6 +23,9 @@ import org.trestle.cluster.raft.CommittedHistory.Span;
  * index at a restart. Each span has a slot with its own checksum. The file is written without fsync: a power failure may
  * lose or shorten spans, but leaves no wrong one. Releases that do not know the file ignore it, which leaves a gap.
  * Confined to the Raft thread, except for {@link #latest}.
+ *
+ * <p>A shortened span can hide a difference within its entries, but cannot cause a false alarm. A leader that is resumed from a snapshot of
+ * its memory may continue its term, which is found only while one member's log still has the index of the other's last entry.
  */
 final class CommittedHistoryFile implements AutoCloseable {
     static final String FILE = "history";

@@ -20,6 +20,9 @@ import org.trestle.cluster.log.LogException;
 /**
  * Verifies the whole log before Atomix opens it, because Atomix silently ends the log at the first unreadable record
  * and deletes the later files. This check repairs only what a crash can leave, and logs it.
+ *
+ * <p>The flushed index tells an unfinished flush from damage, but is left to the kernel's writeback. After a power failure, damage to the
+ * entries of about the last 30 s can therefore be taken for an unfinished flush.
  */
 final class LogVerifier {
     static final String ADVICE =

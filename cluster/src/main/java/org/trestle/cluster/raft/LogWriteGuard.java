@@ -9,6 +9,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops the process when a write or flush of the log's files fails. Atomix would swallow the exception, and continue with a state
  * that is not on disk. A retry is no remedy, because Linux reports a lost write only once. Thread-safe.
+ *
+ * <p>Linux keeps the lost data in its cache. At every start, a node therefore copies its term, its flushed index and its two newest segments
+ * to new files before it verifies them, which needs 8 MiB of free space. The log is not memory-mapped, because a disk error would then crash
+ * the JVM.
  */
 record LogWriteGuard(Path directory, ProcessHalter halt) {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriteGuard.class);

@@ -11,6 +11,9 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
  * Decides when a leader hands over because of its disk. Every commit waits for the leader's flush, but only for the
  * fastest followers. A transfer therefore helps if the other voters form a much faster quorum. {@link BlockedLeaderHandler} acts
  * sooner if a single flush is very long. Runs on the Raft thread.
+ *
+ * <p>Each member of that quorum must need less than half of the leader's mean flush time, after subtracting 5 ms, for 10 s. That wait doubles
+ * with each such transfer.
  */
 final class SlowDiskPolicy {
     private static final long MARGIN_NANOS = Duration.ofMillis(5).toNanos();

@@ -34,6 +34,9 @@ import org.trestle.xmpp.stream.c2s.BindResult;
  * Binds resources (RFC 6120 7), with one Raft log entry per binding. The {@link ConflictPolicy} decides what happens if
  * a resource is in use. Conflicts are checked again when the entry is applied, because two nodes may both see the same
  * resource as free.
+ *
+ * <p>A login completes when every reachable member has applied its binding, so that stanzas from any node find the session. The node applies
+ * the policy, not the state machine, so a change of the policy cannot alter the meaning of a log entry.
  */
 final class ResourceBinder {
     /**
