@@ -22,6 +22,9 @@ import org.trestle.base.crypto.Hmac;
  *
  * <p>The secrets exist only in memory. A secret reveals the recorded TLS 1.2 connections whose tickets it encrypted, so it must
  * never reach the log, a snapshot or a backup. Thread-safe.
+ *
+ * <p>On the port for clients, a ticket is valid only on nodes that present the same certificates for all domains, because tls-server-end-point
+ * refers to the certificate of the first connection. If client certificates are accepted, it is valid only on the node that issued it.
  */
 public final class TlsTicketKeys {
     /** How often {@link #rotate} must be called. */
