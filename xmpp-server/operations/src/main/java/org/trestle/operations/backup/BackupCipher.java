@@ -22,6 +22,11 @@ import org.trestle.runtime.shell.UnusableFileException;
  * passphrase verifier and a checksum of these. The content follows in AES-256-GCM blocks. Each nonce contains the block
  * number and a last-block flag, so blocks cannot be modified, dropped or reordered.
  *
+ * <p>The header has the line {@code Trestle backup 1} with a line feed (17 bytes), the salt (16), the verifier (16) and their CRC-32 (4).
+ * scrypt (N = 32768, r = 8, p = 1) derives 64 bytes from the salt and the passphrase in NFC and UTF-8: an encryption key, followed by an HMAC
+ * key. The verifier is the first half of the HMAC-SHA-256 of the line and the salt. Each block has 64 KiB, and the last is shorter. A nonce is
+ * four bytes with the value 1 for the last block and otherwise 0, followed by eight bytes with the block number.
+ *
  * @param header the bytes that precede the content
  */
 record BackupCipher(byte[] header, SecretKeySpec key) {

@@ -18,7 +18,14 @@ import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.shell.ConsoleException;
 
-/** Writes a backup row by row, holding at most one block in memory. */
+/**
+ * Writes a backup row by row, holding at most one block in memory.
+ *
+ * <p>The members and the tables come first. In format version 2, three sections follow. {@code storedRecords} has the profiles, and then the
+ * archived messages with their IDs, once for each archive. {@code uploadedFiles} has each file in pieces of 512 KiB, which start again if a
+ * copy was damaged, and end early if none was intact; an empty piece marks a deleted file. {@code missingItems} has one line for each
+ * unreadable file.
+ */
 final class BackupWriter {
     static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 

@@ -20,6 +20,9 @@ import org.trestle.store.sqlite.SequenceGap;
  * time, while the node stays in service. Progress is saved with the data, so catch-up resumes after a restart. The
  * replica counts as complete only after the result has been compared with another member. A damaged replica is rebuilt
  * once another node has a complete one. Thread-safe.
+ *
+ * <p>Meanwhile, a read without a complete copy fails with an error of type {@code wait}. A node that has missed a deletion more than 30 days
+ * ago copies the whole store.
  */
 final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);

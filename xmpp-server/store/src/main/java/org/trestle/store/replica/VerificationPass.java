@@ -28,6 +28,10 @@ import org.trestle.store.sqlite.StructureInspector.Cursor;
  * One pass over this node's replica, which inspects the file and compares its digests with those of the other members.
  * The scrub, the commands, backups and catch-up all rely on it. An instance runs one pass, on the caller's thread, and
  * throws {@link StoreException} if the replica cannot be read.
+ *
+ * <p>A record's checksum cannot reveal a missing row, so the digests are compared at one log position. A replica is rebuilt if it contradicts
+ * itself, or if a majority agrees on other content with at least as many records. The pass reads through caches, and reads neither PostgreSQL
+ * nor S3.
  */
 final class VerificationPass {
 

@@ -45,7 +45,12 @@ import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3Location;
 
-/** The {@code backup schedule} commands. This class also starts and stops the scheduler with the node, and reports a missing backup. */
+/**
+ * The {@code backup schedule} commands. This class also starts and stops the scheduler with the node, and reports a missing backup.
+ *
+ * <p>The nodes look for the latest complete backup every 10 s, or in a bucket every 5 minutes, without reading it. If only some find it, the
+ * directory is reported as not shared. A storage that does not answer raises no alarm.
+ */
 public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Source {
     static final Duration DEFAULT_INTERVAL = Duration.ofHours(24);
     static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
