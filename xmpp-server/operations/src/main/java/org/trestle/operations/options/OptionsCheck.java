@@ -37,6 +37,9 @@ import org.trestle.runtime.query.ClusterQuery;
 /**
  * Reports the options on which the members disagree, and those that wait for a restart. Each member reads its configuration file
  * when it is asked, so the comparison shows what is left to edit, and nothing has to be remembered. Thread-safe.
+ *
+ * <p>The proposed value is the most frequent one that is not the default, so a survivor's options count even when new machines outnumber it.
+ * Secrets, and URLs with a path or a password, are compared but not shown.
  */
 public final class OptionsCheck implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(OptionsCheck.class);

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The files of this node's user log: one for each hour, with one line for each event. A full hour omits further events, so a
  * flood can never erase an earlier day. One thread writes, and any other may search meanwhile. The methods block.
+ *
+ * <p>An hour may take 8 MiB, or about 70,000 events, of which guests and refused logins get the first half.
  */
 final class UserLogFiles implements Closeable {
     static final Duration RETENTION = Duration.ofDays(7);

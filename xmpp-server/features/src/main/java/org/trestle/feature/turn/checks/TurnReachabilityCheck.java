@@ -29,6 +29,10 @@ import org.trestle.runtime.relay.AdvertisedRelayStatus;
 /**
  * Evaluates observed traffic, probe reports and the reports of calls to decide whether clients and peers outside the firewall can reach the
  * TURN relays.
+ *
+ * <p>Outside participants that report failures without any media leave the result not verified for one address, and failed for several. Any
+ * participant can send false reports, so findings name the reporter's address. Traffic on the relay ports after a failed test leaves a
+ * warning, because it may consist only of replies that a stateful firewall admits.
  */
 public final class TurnReachabilityCheck {
     private static final String RUN_PROBE =
