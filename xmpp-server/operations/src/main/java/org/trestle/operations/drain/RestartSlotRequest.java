@@ -13,7 +13,12 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
 
-/** One command's wait for the {@link RestartSlot}. It blocks, and is confined to the command's thread. */
+/**
+ * One command's wait for the {@link RestartSlot}. It blocks, and is confined to the command's thread.
+ *
+ * <p>A stop that cannot be canceled takes the slot over when its holder has made no progress for some time. A restart or reboot waits 90 s, or
+ * 5 minutes while the holder's machine is rebooting. A stop waits 30 s, or 90 s while the holder is draining.
+ */
 final class RestartSlotRequest {
     /** {@code TimeoutStopSec} in the package's units must cover this time and a drain. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(15);
