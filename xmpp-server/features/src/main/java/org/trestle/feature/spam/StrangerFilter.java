@@ -28,6 +28,9 @@ import org.trestle.xmpp.session.UserSession;
  *
  * <p>Only what a client shows as a message or an invitation is refused. Contact requests, call signaling, receipts and
  * notifications pass, and so does everything from the server's own services and components. Thread-safe.
+ *
+ * <p>A room on another server can forward an invitation only if it names one of the user's contacts as the inviter, and is in a subdomain of
+ * that contact's domain. The refusal is the same for an address without an account, and for a blocked sender.
  */
 final class StrangerFilter implements RouteHooks.Filter {
     static final String REFUSED_METER = "xmpp.spam.strangers-refused";
