@@ -201,6 +201,17 @@ final class PackageIT {
         assertEquals("", shell("find /usr/lib/trestle/lib -name '*.jsa*'; journalctl --quiet --unit trestle-prepare"));
     }
 
+    /** A node with an account of its own refuses to join, so the package must not advise adding one. */
+    @Test
+    void theAdviceAfterTheFirstInstallationLeadsToACluster() throws Exception {
+        bootWithPackage();
+        String advice = shell("dpkg -i /trestle.deb");
+        assertFalse(advice.contains("user add"), advice);
+        assertContains("\"xmpp domain DOMAIN\", and then \"xmpp cluster invite\"", advice);
+        assertContains("xmpp cluster join ", shell("xmpp domain example.com && xmpp cluster invite"));
+        assertContains("/usr/share/doc/trestle/how-to/install.md", advice);
+    }
+
     @Test
     void thePreparationObeysThePolicyReportsItsFailureAndIsRepeatedAtTheNextStart() throws Exception {
         bootWithPackage();
