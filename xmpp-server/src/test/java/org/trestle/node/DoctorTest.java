@@ -147,6 +147,47 @@ final class DoctorTest {
                 runDoctor(0).lines().findFirst().orElseThrow());
     }
 
+    @Test
+    void aPrivateNetworkSucceedsOnlyForWhatItHasVerified() throws Exception {
+        node = new FakeNode(Files.createDirectory(data.resolve("private")));
+        node.settings().domain("example.com").toCompletableFuture().get(60, TimeUnit.SECONDS);
+        makeOnlyMember();
+        node.outside.relayHost = "10.61.7.1";
+        assertEquals(
+                "NOT VERIFIED: no problem was found, but there is no recent evidence that users can log in",
+                runDoctor(0).lines().findFirst().orElseThrow());
+
+        node.outside.login("10.61.7.9");
+        String report = runDoctor(0);
+        assertTrue(
+                report.startsWith(
+                        "SUCCESS: users can log in; the network is private, so access from outside was not checked\n"),
+                report);
+        assertTrue(report.contains("?    " + MEDIA + ": not in use\n"), report);
+        assertTrue(report.contains("address: outside clients cannot reach the private address"), report);
+        RecordingTerminal json = new RecordingTerminal();
+        node.commands().run(new CommandLineInvocation("xmpp", List.of("doctor", "--json")), json);
+        assertTrue(
+                json.shown().contains("{\"question\":\"media\",\"works\":false,\"result\":\"notVerified\"}"),
+                json::shown);
+
+        node.outside.login("198.51.100.7");
+        assertCause("outside clients cannot reach the private address", MEDIA);
+    }
+
+    @Test
+    void allBridgesWithoutAConnectorShareOnePieceOfAdvice() throws Exception {
+        makeOnlyMember();
+        for (String name : List.of("cb1", "cb2", "cb3")) {
+            node.callBridges().add(name).toCompletableFuture().get(60, TimeUnit.SECONDS);
+            node.connected(name + ".example.com");
+        }
+        assertEquals(
+                List.of("advice: 3 call bridges are connected without a connector, so they can lose stanzas when a"
+                        + " node fails: cb1, cb2, cb3"),
+                advice().stream().filter(line -> line.contains("connector")).toList());
+    }
+
     private void makeOnlyMember() {
         ClusterStatus three = up(TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true));
         node.status = with(three, three.peers().subList(0, 1));

@@ -13,15 +13,25 @@ import org.trestle.base.text.TerminalEscaper;
  *     function is only a warning.
  * @param mayStop the server functions that this problem can break. If another finding shows that one of them fails
  *     because credentials are refused, this problem is reported as the cause.
- * @param isUntried whether the check is not verified only because no traffic has shown that its subject works
+ * @param usage whether the check is not verified only because nobody uses its subject
  */
 public record DiagnosticFinding(
         CheckResult result,
         Layer layer,
         Set<HealthCheckCategory> functions,
         Set<HealthCheckCategory> mayStop,
-        boolean isUntried)
+        Usage usage)
         implements CheckResult.WithSubject {
+    /** What a check knows about the use of its subject. */
+    public enum Usage {
+        /** The outcome has another reason than a lack of use. */
+        IRRELEVANT,
+        /** The subject is set up, but no recent traffic has shown that it works. */
+        UNTRIED,
+        /** The subject is not set up, and nobody has tried to use it. */
+        UNUSED
+    }
+
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
         /** Findings about the host: its disk, clock, files and ports. They are shown even if they are verified. */
@@ -60,7 +70,7 @@ public record DiagnosticFinding(
 
     public DiagnosticFinding(
             CheckResult result, Layer layer, Set<HealthCheckCategory> functions, Set<HealthCheckCategory> mayStop) {
-        this(result, layer, functions, mayStop, false);
+        this(result, layer, functions, mayStop, Usage.IRRELEVANT);
     }
 
     /**
@@ -104,7 +114,16 @@ public record DiagnosticFinding(
     /** Like {@link #notVerified}, for a network path that nobody has used lately. That is normal on a healthy cluster. */
     public static DiagnosticFinding untried(Set<HealthCheckCategory> inDoubt, String reason, String howToVerify) {
         return new DiagnosticFinding(
-                CheckResult.notVerified(reason, howToVerify), Layer.NETWORK, inDoubt, Set.of(), true);
+                CheckResult.notVerified(reason, howToVerify), Layer.NETWORK, inDoubt, Set.of(), Usage.UNTRIED);
+    }
+
+    /**
+     * Creates a finding for addresses that rule out some functions, on a site where nobody has asked for these. The doctor
+     * reports the functions as not in use, and bases its verdict on the others.
+     */
+    public static DiagnosticFinding unused(Set<HealthCheckCategory> functions, String reason, String howToSetUp) {
+        return new DiagnosticFinding(
+                CheckResult.notVerified(reason, howToSetUp), Layer.ADDRESS, functions, Set.of(), Usage.UNUSED);
     }
 
     /**

@@ -27,7 +27,7 @@ final class LoginReachabilityCheck {
     /**
      * Returns the findings about whether users can reach the nodes and log in.
      *
-     * @param isPublic whether the site has a public address or name. If so, logins from the internal network do not
+     * @param isPublic whether the site is set up for users outside. If so, logins from the internal network do not
      *     count as evidence.
      */
     static List<DiagnosticFinding> findings(

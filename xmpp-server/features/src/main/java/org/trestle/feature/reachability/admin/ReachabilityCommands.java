@@ -130,9 +130,12 @@ public final class ReachabilityCommands implements Subsystem {
         ReachabilityReportStore.ClusterEvidence evidence = store.collect();
         List<KnownRelay> relays = outsideRelays();
         InternalNetworkRanges inside = parts.config().inside();
+        boolean hasExternalRelays = dependencies.hasExternalRelays().getAsBoolean();
+        // Nodes on a private network have a public name too, for links and certificates, so the relays' addresses count
+        // first.
         boolean isPublic = dependencies.edges().exist()
                 || !parts.joinNames().get().isEmpty()
-                || parts.publicName() != null
+                || (parts.publicName() != null && (relays.isEmpty() || hasExternalRelays))
                 || relays.stream()
                         .anyMatch(known -> !inside.contains(known.relay().host()));
         List<DiagnosticFinding> found = new ArrayList<>(LoginReachabilityCheck.findings(
@@ -142,7 +145,8 @@ public final class ReachabilityCommands implements Subsystem {
                 relays,
                 dependencies.edges().observedRelays(),
                 calls.await(),
-                dependencies.hasExternalRelays().getAsBoolean(),
+                hasExternalRelays,
+                isPublic,
                 parts.config()));
         evidence.nodes()
                 .forEach(node -> node.latest(ExternalTrafficObservation.Kind.JOIN_HOST, 0)

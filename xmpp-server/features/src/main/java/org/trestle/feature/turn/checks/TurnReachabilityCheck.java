@@ -70,6 +70,7 @@ public final class TurnReachabilityCheck {
      * @param relays the nodes' relays that accept allocations
      * @param edges the edges' relays that accept allocations
      * @param hasOtherRelays whether clients are also offered TURN servers that are not nodes of this cluster
+     * @param isPublic whether the site is set up for users outside
      */
     public static List<DiagnosticFinding> findings(
             List<NodeReachabilityObservations> nodes,
@@ -77,13 +78,14 @@ public final class TurnReachabilityCheck {
             List<ObservedRelay> edges,
             ParticipantEvidence calls,
             boolean hasOtherRelays,
+            boolean isPublic,
             ReachabilityConfig config) {
         TurnReachabilityCheck media = new TurnReachabilityCheck(nodes, calls, config.lifetime());
         List<KnownRelay> hidden = relays.stream()
                 .filter(known -> config.inside().contains(known.relay().host()))
                 .toList();
         if (!hidden.isEmpty()) {
-            media.privateAddresses(hidden, hasOtherRelays);
+            media.privateAddresses(hidden, hasOtherRelays, isPublic);
         }
         relays.stream()
                 .filter(known -> !hidden.contains(known))
@@ -108,7 +110,7 @@ public final class TurnReachabilityCheck {
      * Adds the finding for TURN relays that advertise a private address. Such an address is correct for a site that has
      * only internal users, so it counts as a failure only if outside clients have been observed.
      */
-    private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays) {
+    private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays, boolean isPublic) {
         String description = hidden.stream()
                 .map(known -> known.name() + " (" + known.relay().host() + ")")
                 .collect(Collectors.joining(
@@ -124,11 +126,14 @@ public final class TurnReachabilityCheck {
                                 .map(sighting -> "a client connected " + sighting.origin()),
                         reported.all().stream().map(each -> each.report().origin()))
                 .findFirst();
-        found.add(
-                outsideUser.isPresent() && !hasOtherRelays
-                        ? new DiagnosticFinding(
-                                Layer.NETWORK, MEDIA, description + " (" + outsideUser.get() + ")", remedy)
-                        : DiagnosticFinding.untried(MEDIA, description, remedy));
+        if (outsideUser.isPresent() && !hasOtherRelays) {
+            found.add(
+                    new DiagnosticFinding(Layer.NETWORK, MEDIA, description + " (" + outsideUser.get() + ")", remedy));
+        } else if (isPublic || hasOtherRelays) {
+            found.add(DiagnosticFinding.untried(MEDIA, description, remedy));
+        } else {
+            found.add(DiagnosticFinding.unused(MEDIA, description, remedy));
+        }
     }
 
     private ObservedRelay observed(KnownRelay known) {

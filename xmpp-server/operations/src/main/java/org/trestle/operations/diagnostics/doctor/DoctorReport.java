@@ -12,6 +12,7 @@ import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
+import org.trestle.runtime.console.DiagnosticFinding.Usage;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -82,15 +83,20 @@ public record DoctorReport(
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
         checks = Stream.concat(checks.stream(), servesClients ? uncovered(checks) : Stream.empty())
-                .map(finding -> explaining(finding, refused))
+                .map(finding -> finding.usage() == Usage.UNUSED ? asFact(finding) : explaining(finding, refused))
                 .distinct()
                 .sorted(CAUSE_FIRST)
                 .toList();
     }
 
+    /** Turns the reason why a function is not in use into a plain fact, which neither proves nor questions any function. */
+    private static DiagnosticFinding asFact(DiagnosticFinding unused) {
+        return DiagnosticFinding.verified(unused.layer(), Set.of(), unused.description() + "; " + unused.remedy());
+    }
+
     /**
-     * Returns a "not verified" finding for logins and for media if no check covers them. Every server needs both, so a
-     * lack of evidence must not count as success. Call bridges are optional and get no such finding.
+     * Returns a "not verified" finding for logins and for media if no check covers them, because a lack of evidence must
+     * not count as success. Call bridges are optional and get no such finding.
      */
     private static Stream<DiagnosticFinding> uncovered(List<DiagnosticFinding> checks) {
         return Stream.of(HealthCheckCategory.LOGINS, HealthCheckCategory.MEDIA)
@@ -164,7 +170,7 @@ public record DoctorReport(
      */
     private Optional<DiagnosticFinding> leading() {
         return checks.stream()
-                .filter(check -> check.outcome() != CheckOutcome.VERIFIED && !check.isUntried())
+                .filter(check -> check.outcome() != CheckOutcome.VERIFIED && check.usage() != Usage.UNTRIED)
                 .findFirst();
     }
 
@@ -174,7 +180,12 @@ public record DoctorReport(
 
     private String summary() {
         if (outcome() == CheckOutcome.VERIFIED) {
-            return servesClients ? String.join(", ", working()) : "this witness votes, and reaches all members";
+            if (!servesClients) {
+                return "this witness votes, and reaches all members";
+            }
+            boolean isPrivate = !working().contains(HealthCheckCategory.MEDIA.description());
+            return String.join(", ", working())
+                    + (isPrivate ? "; the network is private, so access from outside was not checked" : "");
         }
         String open = answers().stream()
                 .filter(answer -> answer.outcome() == CheckOutcome.NOT_VERIFIED && answer.because() != null)

@@ -103,14 +103,25 @@ public final class ProbeCommands implements Subsystem {
 
     @Override
     public List<ProductionAdvice> advice() {
-        return callBridges.list().stream()
+        List<String> direct = callBridges.list().stream()
                 .filter(probe::hasDirectConnection)
-                .map(bridge -> new ProductionAdvice(
-                        "the call bridge " + bridge.name()
-                                + " is connected without a connector, so it can lose stanzas when a node fails",
-                        "run a connector on its host; \"connector init " + bridge.name()
-                                + " --output connector.conf\" writes the configuration"))
+                .map(bridge -> bridge.name())
                 .toList();
+        if (direct.isEmpty()) {
+            return List.of();
+        }
+        String command = "\"connector init " + direct.get(0) + " --output connector.conf\" writes the configuration";
+        return List.of(
+                direct.size() == 1
+                        ? new ProductionAdvice(
+                                "the call bridge " + direct.get(0)
+                                        + " is connected without a connector, so it can lose stanzas when a node fails",
+                                "run a connector on its host; " + command)
+                        : new ProductionAdvice(
+                                direct.size()
+                                        + " call bridges are connected without a connector, so they can lose stanzas"
+                                        + " when a node fails: " + String.join(", ", direct),
+                                "run a connector on the host of each; " + command + " for the first"));
     }
 
     @Override
