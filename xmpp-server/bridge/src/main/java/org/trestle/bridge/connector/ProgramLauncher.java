@@ -21,6 +21,10 @@ import org.trestle.protocol.stanza.Stanza;
  * Runs the operator's commands for a component whose program cannot wait as a standby. While the program has no stream, the launcher's
  * own link stands in for it, and never takes the lease. The program should run exactly while this instance is active or invited.
  * Confined to the event loop.
+ *
+ * <p>The command {@code demote} runs when the instance has been neither active nor invited for 5 s, or when the
+ * connector stops. Both commands run if a needed program does not connect within the start timeout, or within 5 s after
+ * its stream has ended.
  */
 final class ProgramLauncher implements FailoverLink.Listener {
     private static final Logger log = LoggerFactory.getLogger(ProgramLauncher.class);

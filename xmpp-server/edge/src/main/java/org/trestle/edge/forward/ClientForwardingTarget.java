@@ -15,6 +15,9 @@ import org.trestle.turn.net.TurnTls;
 /**
  * The destination of a client connection, which the edge derives from the connection's first bytes.
  *
+ * <p>On the shared port, the relay gets STUN, and TLS with the ALPN protocol {@code stun.turn}, with the relay's server
+ * name, or with neither a name nor ALPN. A node gets XMPP, HTTP, and other TLS for a published name or without a name.
+ *
  * @param serverName the SNI name (RFC 6066 3) if the connection is refused because of that name; otherwise empty
  */
 record ClientForwardingTarget(Destination destination, String serverName) {

@@ -28,6 +28,10 @@ import org.trestle.edge.protocol.TunnelTicket;
 /**
  * Tracks the cluster nodes that are connected to this edge, the settings ({@link EdgePolicy}) that they have sent, and
  * the clients that are waiting for a node to open a data connection. Confined to the event loop.
+ *
+ * <p>The edge switches to a restored or recovered cluster when the previous one accepts no clients, but not within 10 s
+ * after its own start. It never switches to a copy that it has seen while the cluster accepted clients, even after a
+ * restart.
  */
 final class NodeTunnels {
     /** The number of timer ticks without a heartbeat after which the edge considers a node lost. */

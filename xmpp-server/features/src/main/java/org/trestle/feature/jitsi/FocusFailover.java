@@ -25,6 +25,11 @@ import org.trestle.xmpp.handover.Handover;
  *
  * <p>The remaining occupants are the only replicated state. Every node follows them, and the node that serves the successor
  * sends the requests, so any node can fail meanwhile. Thread-safe.
+ *
+ * <p>Until the successor has joined, requests to the focus get {@code recipient-unavailable}. The server itself
+ * confirms the end of an old media session, because a client that has also lost its bridge would reload after an error.
+ * A Jicofo that has lost its own session in the last 30 s needs up to 15 s longer, because it first tries to leave its
+ * old rooms.
  */
 final class FocusFailover implements RoomRules, AutoCloseable {
     /** Jicofo uses a thread for each request, and fails one whose join has taken 15 s. */

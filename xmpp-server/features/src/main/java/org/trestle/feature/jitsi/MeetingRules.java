@@ -32,6 +32,11 @@ import org.trestle.xmpp.endpoint.ConnectedPeer;
 /**
  * The rules of Jitsi meeting rooms: the focus creates a room, and the room ends when the last occupant leaves. This
  * class also applies the additional rules of Jitsi services such as the lobby.
+ *
+ * <p>Recorders and transcribers pass the lobby and the password, because the operator has created their accounts and a
+ * permitted participant has asked for them. An owner needs no password, which it could read anyway. Moderators can
+ * remove any message, or every newcomer would receive an abusive one. The duration counts from the focus's join, which
+ * saves a write.
  */
 final class MeetingRules implements RoomRules {
     /** The table with the creation time of each meeting, in milliseconds since the epoch. */

@@ -18,6 +18,9 @@ import org.xbill.DNS.config.ResolvConfResolverConfigProvider;
 /**
  * The resolvers to query, and how (resolv.conf(5)). Search domains do not apply, because only absolute names are looked up.
  *
+ * <p>The file is read for each lookup. Each resolver is tried for a second, and then each with the full timeout and
+ * without EDNS. Only a resolver's failure, such as SERVFAIL, leads to the next one.
+ *
  * @param timeout how long a slow resolver may take to answer
  * @param tcp whether queries use TCP from the start
  */

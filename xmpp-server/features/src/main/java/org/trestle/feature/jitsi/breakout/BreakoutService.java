@@ -18,7 +18,12 @@ import org.trestle.protocol.json.Json;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 
-/** Stores the list of breakout rooms of each meeting. The list is deleted with the meeting. */
+/**
+ * Stores the list of breakout rooms of each meeting. The list is deleted with the meeting.
+ *
+ * <p>Unlike in Prosody, the address of a breakout room contains the meeting's name, because every node must find the
+ * main room. Only participants receive the address.
+ */
 public final class BreakoutService implements JitsiService {
     static final String TYPE = "breakout_rooms";
     static final String ACTION = "features/breakout-rooms/";

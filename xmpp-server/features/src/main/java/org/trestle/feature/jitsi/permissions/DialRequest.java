@@ -8,7 +8,12 @@ import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 
-/** A participant's request to dial out (XEP-0327). The gateway trusts its headers, and copies them into its SIP request. */
+/**
+ * A participant's request to dial out (XEP-0327). The gateway trusts its headers, and copies them into its SIP request.
+ *
+ * <p>The server therefore drops all headers except the room and its password, and names the initiator only from the
+ * caller's own token.
+ */
 record DialRequest(Element dial) {
     private static final String NAMESPACE = "urn:xmpp:rayo:1";
     private static final String ROOM = "JvbRoomName";

@@ -28,6 +28,11 @@ import org.trestle.protocol.xml.Namespaces;
  * Enforces the permissions of participants, such as recording and dialing out. A client reads its permissions from its
  * self-presence and shows the matching buttons. Permissions that come from a token are stored in the occupant's
  * presence. Requests are checked against the session's current token, which a resumption may have replaced since.
+ *
+ * <p>Unlike in Prosody, a promotion keeps the features of a token, because the participant had them before. A new
+ * moderator whose token lists none gets only the permissions of the promoter. Moderators also have {@code file-upload}
+ * and {@code sip-outbound-call}, which have no effect until the operator sets up their servers. Starting a
+ * transcription through the metadata needs a moderator too, as in Prosody without {@code filter_iq_rayo}.
  */
 public final class PermissionsService implements JitsiService, RoomRules {
     /** The permissions of promoted moderators, one per line. The key is the room, a slash and the bare JID. */

@@ -31,6 +31,9 @@ import org.trestle.protocol.xml.Element;
  *
  * <p>The votes of each participant have a row of their own, so that their number does not limit the polls of a large
  * meeting. The polls that release 1.0.0 and earlier have stored contain their votes.
+ *
+ * <p>A poll may have 4,000 characters, and all polls 128 KiB. That is Prosody's total, but suits scripts that need more
+ * bytes.
  */
 public final class PollService implements JitsiService {
     private static final String TYPE = "polls";

@@ -23,6 +23,8 @@ import org.trestle.protocol.xml.Element;
  * Accumulates how long each participant of a meeting has spoken. A client reports when its user becomes the dominant
  * speaker. The totals are sent only to joining participants, because clients that are already in the meeting compute
  * them themselves.
+ *
+ * <p>Reports of facial expressions are discarded, because each would be a replicated write.
  */
 public final class SpeakerStatsService implements JitsiService {
     private static final String TYPE = "speakerstats";

@@ -21,6 +21,11 @@ import org.trestle.protocol.xml.Namespaces;
 /**
  * Applies tokens to the meetings, lobbies and breakout rooms of one installation.
  *
+ * <p>The claims {@code moderator} and {@code affiliation} always apply, because the issuer decides what it signs. The
+ * claim {@code sub} counts only with tenants, so that tokens which work with Jitsi's images keep working. After a
+ * resumption with a new token, its permissions apply at once, its identity with the next presence, and {@code
+ * moderator} with the next join.
+ *
  * @param installation the domain that users log in to
  * @param serviceAccounts accepts the focus, the bridges and the recorders, which need no token
  * @param meetings returns the meeting that a room belongs to, or null if it belongs to none

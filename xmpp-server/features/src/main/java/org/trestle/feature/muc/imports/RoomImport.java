@@ -32,7 +32,13 @@ import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.StoreOperation;
 
-/** Creates the imported rooms, and converts their messages. A room that exists keeps its settings. */
+/**
+ * Creates the imported rooms, and converts their messages. A room that exists keeps its settings.
+ *
+ * <p>What cannot be kept becomes stricter. An unknown option or value, or a CAPTCHA, makes the room members-only, and
+ * muted users make it moderated. An unknown affiliation is a ban. A new room archives only if it did before, and
+ * imported messages are not sent as history.
+ */
 public final class RoomImport {
     private static final int MAX_SUBJECT_BYTES = 64 * 1024;
 
