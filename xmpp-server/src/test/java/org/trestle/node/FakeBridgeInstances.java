@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
+import org.trestle.server.FakeConnector;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.Disconnect;
 import org.trestle.xmpp.endpoint.ComponentTraffic;
@@ -77,7 +77,7 @@ final class FakeBridgeInstances {
         String connection = claim(active);
         claim(standby);
         cluster.directory().attach(DOMAIN, connection).toCompletableFuture().join();
-        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING, PingHabit.ANSWERS)
+        leases.report(DOMAIN, leases.of(DOMAIN).holder().link(), ProgramState.WORKING, PingHabit.ANSWERS, false)
                 .toCompletableFuture()
                 .join();
     }
@@ -90,7 +90,7 @@ final class FakeBridgeInstances {
                         new ConnectorLeases.Claim(
                                 DOMAIN,
                                 ConnectorSessions.sessionOf(DOMAIN, connection),
-                                new LeaseRequest("media" + instance, link, false),
+                                new FakeConnector("media" + instance, link).leaseRequest(),
                                 new InetSocketAddress("192.0.2." + instance, 1)),
                         () -> false)
                 .toCompletableFuture()

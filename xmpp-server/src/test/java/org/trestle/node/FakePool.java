@@ -20,6 +20,7 @@ import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.RecipientBacklog;
 import org.trestle.xmpp.component.BridgeMeasurement;
 import org.trestle.xmpp.component.ConnectorNote;
@@ -143,11 +144,11 @@ final class FakePool {
                 new ConnectorLeases.Claim(
                         LeaseAddress.inPool(DOMAIN, instance),
                         ConnectorSessions.sessionOf(DOMAIN, connectionOf(instance)),
-                        new LeaseRequest(instance, instance, false),
+                        new FakeConnector(instance, instance).leaseRequest(),
                         new InetSocketAddress(host, 1)),
                 () -> false));
         await(cluster.directory().attach(DOMAIN, connectionOf(instance)));
-        await(leases.report(DOMAIN, instance, ProgramState.WORKING, PingHabit.ANSWERS));
+        await(leases.report(DOMAIN, instance, ProgramState.WORKING, PingHabit.ANSWERS, false));
     }
 
     void disconnect(String instance) {

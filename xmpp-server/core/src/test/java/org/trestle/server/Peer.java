@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
@@ -42,7 +43,6 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
  * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
@@ -74,13 +74,8 @@ public final class Peer extends PeerInbox {
     public volatile InputState inputState = InputState.CURRENT;
     public volatile boolean leftDuringLogin;
 
-    public volatile boolean usesConnector;
-
-    /** What a service account announces in its bind request if it is behind a connector. */
-    public volatile @Nullable LeaseRequest leaseRequest;
-
-    /** What a component announces in its handshake if it is behind a connector. */
-    public volatile @Nullable ConnectorHandshake connectorHandshake;
+    /** The link of which this peer is a connection, or null if the peer connects directly. */
+    public volatile @Nullable FakeConnector connector;
 
     private boolean open = true;
     private boolean abandoned;
@@ -148,7 +143,12 @@ public final class Peer extends PeerInbox {
     }
 
     public BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
-        return await(login(node, resource));
+        BindResult result = await(login(node, resource));
+        if (connector != null && result instanceof BindResult.Bound bound) {
+            connector.onAccepted(node, bound.jid());
+            awaitIdle();
+        }
+        return result;
     }
 
     /** Starts binding a resource without waiting for the result. */
@@ -166,6 +166,10 @@ public final class Peer extends PeerInbox {
     public Peer attach(TestCluster.Node node, String secret) throws Exception {
         listener = assertInstanceOf(ComponentHandshakeResult.Accepted.class, handshake(node, secret))
                 .listener();
+        if (connector != null) {
+            connector.onAccepted(node, jid);
+            awaitIdle();
+        }
         return this;
     }
 
@@ -176,7 +180,12 @@ public final class Peer extends PeerInbox {
         return await(CompletableFuture.supplyAsync(
                         () -> node.core
                                 .components()
-                                .handshake(stream, jid.domain(), streamId, digest, connectorHandshake),
+                                .handshake(
+                                        stream,
+                                        jid.domain(),
+                                        streamId,
+                                        digest,
+                                        connector == null ? null : connector.handshake()),
                         loop)
                 .thenCompose(stage -> stage));
     }
@@ -332,6 +341,21 @@ public final class Peer extends PeerInbox {
         return this;
     }
 
+    /** Ends the connection as a yielding connector does. A service account closes its stream, and a component only its socket. */
+    void releaseLease() {
+        loop.execute(() -> {
+            StreamListener server = listener;
+            if (open && server != null) {
+                boolean isComponent = jid instanceof DomainJid;
+                if (isComponent) {
+                    server.nonza(ConnectorProtocol.RELEASE);
+                }
+                endedItself = !isComponent;
+                terminate(null, isComponent);
+            }
+        });
+    }
+
     /** Enables stream management and returns the resumption ID. */
     @Nullable
     public String enable(boolean resume, int seconds) throws Exception {
@@ -435,12 +459,19 @@ public final class Peer extends PeerInbox {
     private final class Connection implements XmppStream {
         @Override
         public boolean isFromConnector() {
-            return usesConnector;
+            return connector != null;
         }
 
         @Override
         public @Nullable LeaseRequest leaseRequest() {
-            return leaseRequest;
+            return connector == null ? null : connector.leaseRequest();
+        }
+
+        @Override
+        public void sendXml(String xml) {
+            if (connector != null && xml.equals(ConnectorProtocol.YIELD.toString())) {
+                connector.onYieldRequested();
+            }
         }
 
         @Override

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -49,8 +48,7 @@ public abstract class ReplicatedClusterFixture {
 
     /** Enables resumption as a connector does. Its session has no journal, and it resends what it has in flight. */
     public static String enabledAsConnector(Peer peer) throws Exception {
-        peer.leaseRequest = new LeaseRequest("host", "link", false);
-        return enabled(peer);
+        return enabled(new FakeConnector("host", "link").carry(peer));
     }
 
     public void loseNode(int node) throws Exception {

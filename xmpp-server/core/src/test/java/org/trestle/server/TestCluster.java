@@ -62,20 +62,18 @@ import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateMachineSessionDirectory;
 import org.trestle.cluster.state.StateMachineTables;
-import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.store.replica.CommittedStoreWriteDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.OpenedAddressStore;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.UserEventListener;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /**
  * Several servers in one process, with the real router, sessions and components on an in-memory log and bus, at the current feature level.
@@ -383,11 +381,15 @@ public final class TestCluster implements AutoCloseable {
 
         /** Connects a component behind a connector, which asks for the lease or renews it. */
         public Peer connector(String name, String link, boolean isRenewal) throws Exception {
-            Peer peer = new Peer(TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN));
-            peer.usesConnector = true;
-            peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
-            peer.leaseRequest = new LeaseRequest(link, link, isRenewal);
-            return peer.attach(this, "secret-of-" + name);
+            FakeConnector connector = new FakeConnector(link, link);
+            connector.hasLease = isRenewal;
+            return connector
+                    .connection(TestCluster.this.loop(), DomainJid.of(name + "." + DOMAIN))
+                    .attach(this, "secret-of-" + name);
+        }
+
+        ConnectorLeases leases() {
+            return new ConnectorLeases(this, timers);
         }
 
         public ServerInternals internals() {

@@ -323,12 +323,8 @@ public final class ConnectorLeases {
      * Records the state of the holder's program, unless another link holds the lease.
      *
      * @param pings null if the connector does not know that
+     * @param isStopping whether the connector stops its program before it releases the lease
      */
-    public CompletionStage<Lease> report(String jid, String link, ProgramState program, @Nullable PingHabit pings) {
-        return report(jid, link, program, pings, false);
-    }
-
-    /** @param isStopping whether the connector stops its program before it releases the lease */
     public CompletionStage<Lease> report(
             String jid, String link, ProgramState program, @Nullable PingHabit pings, boolean isStopping) {
         String address = poolOf(jid).entrySet().stream()

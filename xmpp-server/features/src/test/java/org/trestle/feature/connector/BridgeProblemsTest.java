@@ -14,10 +14,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.BridgeDrains;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.component.ConnectorNote;
@@ -29,7 +28,6 @@ import org.trestle.xmpp.placement.InstanceHealthStore;
 import org.trestle.xmpp.placement.PoolInstance;
 import org.trestle.xmpp.pool.PoolOutage;
 import org.trestle.xmpp.pool.PoolReport;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** A problem of a bridge's instances is reported for as long as it lasts. */
 @Tag("slow")
@@ -49,7 +47,7 @@ final class BridgeProblemsTest extends CallProgramsFixture {
         start("b", FakeCallProgram.Kind.SIMPLE);
         drain("a", BridgeDrains.Drain.KEEPS_CALLS);
         assertEquals(List.of(), outages.now());
-        TestCluster.await(pools.leases().report(BRIDGE, "b", ProgramState.STARTING, null));
+        TestCluster.await(pools.leases().report(BRIDGE, "b", ProgramState.STARTING, null, false));
         assertRaised(outages, PoolOutageAlarms.DELAY, PoolOutage.NONE_READY.reason());
         exit("b");
         assertActive(outages, PoolOutage.ALL_DRAINED.reason());
@@ -80,9 +78,7 @@ final class BridgeProblemsTest extends CallProgramsFixture {
         }
         start("a", FakeCallProgram.Kind.SIMPLE);
         for (int second = 0; second <= 40; second += 5) {
-            Peer clone = instance("clone");
-            clone.leaseRequest = new LeaseRequest("a", "clone", false);
-            clone.handshake(cluster.node(0), SECRET);
+            instance("a", "clone").handshake(cluster.node(0), SECRET);
             assertEquals(
                     second >= NameConflictAlarms.DELAY.toSeconds() ? 1 : 0,
                     conflicts.now().size());
@@ -126,7 +122,7 @@ final class BridgeProblemsTest extends CallProgramsFixture {
 
     private void replaceProgram() throws Exception {
         Peer contested = instance("a");
-        contested.connectorHandshake = new ConnectorHandshake("a", StanzaPosition.START, true);
+        contested.connector.isContested = true;
         contested.handshake(cluster.node(0), SECRET);
         contested.closeStream();
     }
@@ -141,7 +137,7 @@ final class BridgeProblemsTest extends CallProgramsFixture {
                                 new ConnectorLeases.Claim(
                                         BRIDGE,
                                         host,
-                                        new LeaseRequest("b", host, false),
+                                        new FakeConnector("b", host).leaseRequest(),
                                         new InetSocketAddress(host, 4000)),
                                 () -> false));
             }

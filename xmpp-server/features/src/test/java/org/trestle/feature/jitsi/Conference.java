@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.json.Json;
@@ -22,6 +21,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.policy.LocalDomains;
@@ -48,11 +48,10 @@ public final class Conference implements AutoCloseable {
     }
 
     /** Starts with a focus that holds a lease, as it does behind a connector. */
-    public Conference(TestCluster cluster, LeaseRequest lease) throws Exception {
+    public Conference(TestCluster cluster, FakeConnector connector) throws Exception {
         this.cluster = cluster;
         setUp(cluster);
-        focus = new Peer(cluster.loop(), BareJid.of("focus@auth." + DOMAIN));
-        focus.leaseRequest = lease;
+        focus = connector.connection(cluster.loop(), BareJid.of("focus@auth." + DOMAIN));
         focus.adopt(assertInstanceOf(BindResult.Bound.class, focus.bind(cluster.node(0), "focus")));
     }
 

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.cluster.api.Row;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -34,6 +33,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.handover.Handover;
@@ -66,7 +66,7 @@ final class FocusFailoverTest {
 
     @BeforeEach
     void start() throws Exception {
-        meet = new Conference(new TestCluster(3).withReplication(), new LeaseRequest("first", "first", false));
+        meet = new Conference(new TestCluster(3).withReplication(), new FakeConnector("first", "first"));
         alice = meet.participant(2, "standup");
         bob = meet.participant(2, "standup");
         meet.meet("standup", alice, bob);
@@ -400,9 +400,7 @@ final class FocusFailoverTest {
     }
 
     private Peer instance(String name) {
-        Peer focus = new Peer(meet.cluster.loop(), JITSI.focus());
-        focus.leaseRequest = new LeaseRequest(name, name, false);
-        return focus;
+        return new FakeConnector(name, name).connection(meet.cluster.loop(), JITSI.focus());
     }
 
     private void addStandby() throws Exception {

@@ -19,6 +19,7 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.StreamDrainerFixture;
 import org.trestle.server.TestCluster;
@@ -127,7 +128,7 @@ final class JitsiFailoverTest {
         try (Conference meet = new Conference(new TestCluster(NODES).withReplication())) {
             Party bridge = call(meet).get(0);
             Party.of(meet.focus, 0, BREWERY + "/focus");
-            meet.focus.usesConnector = true;
+            new FakeConnector("host", "link").carry(meet.focus);
             askBridge(meet, bridge, "first");
             meet.cluster.node(0).drain(StreamDrainerFixture.OTHERS);
             pass(meet, 1);

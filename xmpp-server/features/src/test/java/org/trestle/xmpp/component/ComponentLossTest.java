@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.trestle.protocol.jid.DomainJid;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -18,6 +18,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 
@@ -26,6 +27,7 @@ final class ComponentLossTest {
     private static final Jid BRIDGE = Jid.of("cb1.trestle.test");
     private static final Duration SECOND = Duration.ofSeconds(1);
 
+    private final FakeConnector link = new FakeConnector("host", "link");
     private TestCluster cluster;
     private Peer alice;
 
@@ -61,9 +63,7 @@ final class ComponentLossTest {
     }
 
     private Peer connector(int node) throws Exception {
-        Peer peer = new Peer(cluster.loop(), DomainJid.of(BRIDGE.domain()));
-        peer.usesConnector = true;
-        return peer.attach(cluster.node(node), "secret-of-cb1");
+        return link.connection(cluster.loop(), BRIDGE).attach(cluster.node(node), "secret-of-cb1");
     }
 
     private Peer connectorWithPresence(int node) throws Exception {
@@ -82,8 +82,12 @@ final class ComponentLossTest {
         cluster.declareLost(cluster.node(0));
         pass(5);
         Peer again = connector(1);
-        pass(10);
+        for (int second = 0; second < 35; second++) {
+            again.space();
+            pass(1);
+        }
         alice.expectNothing();
+        again.isNonzaHandled(ConnectorProtocol.RELEASE);
         again.breakConnection();
         alice.expectPresence(Presence.Type.UNAVAILABLE, BRIDGE);
     }
@@ -95,9 +99,9 @@ final class ComponentLossTest {
         connectorWithPresence(0);
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
-        pass(9);
+        pass(28);
         alice.expectNothing();
-        pass(2);
+        pass(3);
         alice.expectPresence(Presence.Type.UNAVAILABLE, BRIDGE);
     }
 

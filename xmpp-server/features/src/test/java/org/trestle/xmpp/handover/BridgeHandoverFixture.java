@@ -7,15 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Three nodes, and the successive instances of a call bridge behind connectors. */
 abstract class BridgeHandoverFixture {
@@ -44,12 +42,8 @@ abstract class BridgeHandoverFixture {
         return instance(name, name);
     }
 
-    private Peer instance(String name, String link) {
-        Peer peer = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        peer.usesConnector = true;
-        peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
-        peer.leaseRequest = new LeaseRequest(name, link, false);
-        return peer;
+    public Peer instance(String name, String link) {
+        return new FakeConnector(name, link).connection(cluster.loop(), Jid.of(BRIDGE));
     }
 
     void addStandby(String name) throws Exception {

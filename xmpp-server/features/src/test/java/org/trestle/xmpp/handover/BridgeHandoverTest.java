@@ -21,7 +21,6 @@ import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
-import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** The calls of a bridge outlive its active instance. That instance is on the first node, and Alice and Bob are on the others. */
@@ -179,16 +178,15 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
     @Tag("slow")
     @Tag("selection")
     void theStanzasAlsoWaitForAProgramThatStartsSlowly() throws Exception {
-        ConnectorLeases leases = new ConnectorLeases(cluster.node(0), cluster.timers);
         admit(bob);
         takeOver("second");
-        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.STARTING, null));
+        bridge.connector.report(cluster.node(0), Jid.of(BRIDGE), ProgramState.STARTING);
         bob.message(Message.Type.GROUPCHAT, "call@" + BRIDGE, "hello");
         pass(8);
         List<Stanza> first = atBridge();
         assertEquals(List.of("alice available", "server set", "server set", "server set"), sorted(first));
         bridge.send(admissionIn(first).result());
-        TestCluster.await(leases.report(BRIDGE, "second", ProgramState.WORKING, null));
+        bridge.connector.report(cluster.node(0), Jid.of(BRIDGE), ProgramState.WORKING);
         pass(1);
         assertEquals(List.of("bob available"), sorted(atBridge()));
     }

@@ -14,19 +14,17 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.feature.connector.ConnectorAlarmSources;
 import org.trestle.feature.jitsi.Conference;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.Readiness;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Checks how leases treat other kinds of connection, and their limits. The simulation checks their timing. */
 final class ConnectorLeaseTest {
@@ -45,17 +43,10 @@ final class ConnectorLeaseTest {
         cluster.close();
     }
 
-    private Peer releasedConnector(String link) {
-        Peer peer = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        peer.usesConnector = true;
-        peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
-        return peer;
-    }
-
     private Peer instance(String name, boolean isRenewal) {
-        Peer peer = releasedConnector(name);
-        peer.leaseRequest = new LeaseRequest(name, name, isRenewal);
-        return peer;
+        FakeConnector connector = new FakeConnector(name, name);
+        connector.hasLease = isRenewal;
+        return connector.connection(cluster.loop(), Jid.of(BRIDGE));
     }
 
     private void assertWaits(Peer peer) throws Exception {
@@ -71,16 +62,9 @@ final class ConnectorLeaseTest {
     }
 
     @Test
-    void anInstanceWaitsForAConnectorThatKnowsNoLeases() throws Exception {
-        releasedConnector("old").attach(node, SECRET);
-        assertWaits(instance("new", false));
-        releasedConnector("old").attach(cluster.node(1), SECRET);
-    }
-
-    @Test
     void aLeaseExcludesOtherConnectorsButTheNewestDirectConnectionReceives() throws Exception {
         instance("new", false).attach(node, SECRET);
-        assertRefused(StreamError.Condition.RESOURCE_CONSTRAINT, releasedConnector("old"));
+        assertWaits(instance("other", false));
         Peer direct = node.component("cb1");
         node.client("alice", "desk").message(Message.Type.CHAT, BRIDGE, "hello");
         direct.expectMessage("hello");
@@ -92,8 +76,8 @@ final class ConnectorLeaseTest {
     }
 
     private boolean isInvited(String name, Readiness readiness) throws Exception {
-        Peer peer = releasedConnector(name);
-        peer.leaseRequest = new LeaseRequest(name, name, false, false, readiness);
+        Peer peer = instance(name, false);
+        peer.connector.readiness = readiness;
         return assertInstanceOf(ComponentHandshakeResult.Standby.class, peer.handshake(node, SECRET))
                 .answer()
                 .isInvited();
@@ -111,6 +95,21 @@ final class ConnectorLeaseTest {
         assertFalse(isInvited("standby", Readiness.RESPONSIVE));
         assertEquals(List.of(), leases.of(BRIDGE).history());
         assertFalse(leases.of(BRIDGE).isYielding());
+    }
+
+    @Test
+    void aHolderThatYieldsPassesItsLeaseOnWithoutATimeout() throws Exception {
+        Peer active = instance("active", false).attach(node, SECRET);
+        TestCluster.await(
+                leases.switchTo(BRIDGE, "standby", cluster.timers.now().plusSeconds(1)));
+        assertTrue(isInvited("standby", Readiness.RESPONSIVE));
+        assertNull(active.ended(), "the connector ends its connection itself");
+        cluster.settle();
+
+        instance("standby", false).attach(node, SECRET);
+        assertEquals(
+                List.of(Lease.Cause.SWITCHED),
+                leases.of(BRIDGE).history().stream().map(Lease.Ending::cause).toList());
     }
 
     @Test
@@ -171,8 +170,7 @@ final class ConnectorLeaseTest {
     void aDirectLoginDoesNotReplaceTheHolderOfAServiceAccount() throws Exception {
         new Conference(cluster);
         BareJid account = BareJid.of("jvb@auth." + Conference.DOMAIN);
-        Peer holder = new Peer(cluster.loop(), account);
-        holder.leaseRequest = new LeaseRequest("host", "link", false);
+        Peer holder = new FakeConnector("host", "link").connection(cluster.loop(), account);
         assertInstanceOf(BindResult.Bound.class, holder.bind(node, "one"));
         assertInstanceOf(BindResult.Refused.class, new Peer(cluster.loop(), account).bind(node, "one"));
         assertInstanceOf(BindResult.Bound.class, new Peer(cluster.loop(), account).bind(node, "two"));

@@ -12,15 +12,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.jitsi.Conference;
 import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** A request that an instance has read gets an error when its lease ends without an answer. The instances are on the first node. */
 final class TakeoverRequestsTest {
@@ -29,7 +27,7 @@ final class TakeoverRequestsTest {
             Element.of("query", "urn:example:query").build();
 
     private final TestCluster cluster = new TestCluster(3).withReplication();
-    private final Conference meet = new Conference(cluster, new LeaseRequest("first", "first", false));
+    private final Conference meet = new Conference(cluster, new FakeConnector("first", "first"));
 
     TakeoverRequestsTest() throws Exception {}
 
@@ -43,11 +41,7 @@ final class TakeoverRequestsTest {
     }
 
     private Peer connector(String bridge, int node, String name) throws Exception {
-        Peer peer = new Peer(cluster.loop(), Jid.of(bridge + ".trestle.test"));
-        peer.usesConnector = true;
-        peer.connectorHandshake = new ConnectorHandshake(name, StanzaPosition.START);
-        peer.leaseRequest = new LeaseRequest(name, name, false);
-        return peer.attach(cluster.node(node), "secret-of-" + bridge);
+        return cluster.node(node).connector(bridge, name, false);
     }
 
     private static Iq nextIq(Peer peer) throws Exception {
@@ -153,7 +147,7 @@ final class TakeoverRequestsTest {
         cluster.settle();
         cluster.kill(cluster.node(0));
         InetSocketAddress peer = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
-        var claim = new ConnectorLeases.Claim(focus.toString(), "next", meet.focus.leaseRequest, peer);
+        var claim = new ConnectorLeases.Claim(focus.toString(), "next", meet.focus.connector.leaseRequest(), peer);
         ConnectorLeases leases = new ConnectorLeases(cluster.node(1), cluster.timers);
         assertEquals(ConnectorLeases.Verdict.GRANTED, TestCluster.await(leases.claim(claim, () -> false)));
         cluster.settle();
@@ -185,7 +179,7 @@ final class TakeoverRequestsTest {
         bridge.breakConnection();
         cluster.node(1).startNewEpoch();
         cluster.settle();
-        Peer reconnected = connector("cb2", 1, "sender");
+        Peer reconnected = cluster.node(1).connector("cb2", "sender", true);
         pass(4);
         reconnected.expectNothing();
     }

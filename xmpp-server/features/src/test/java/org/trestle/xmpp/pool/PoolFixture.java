@@ -12,10 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.cluster.api.Change;
 import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
-import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.ProgramState;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -24,13 +21,13 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.handover.AddressUse;
 import org.trestle.xmpp.handover.FakeCallProgram;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Three nodes, the instances of a pool behind connectors, and their users. */
 abstract class PoolFixture {
@@ -61,8 +58,14 @@ abstract class PoolFixture {
         FakeCallProgram room;
 
         Instance(String name, int node) throws Exception {
+            this(name, node, ProgramState.WORKING);
+        }
+
+        Instance(String name, int node, ProgramState program) throws Exception {
             this.name = name;
-            peer = connector(name).attach(cluster.node(node), SECRET);
+            peer = connector(name);
+            peer.connector.program = program;
+            peer.attach(cluster.node(node), SECRET);
             instances.add(this);
         }
 
@@ -134,12 +137,7 @@ abstract class PoolFixture {
     }
 
     Peer connector(String name) {
-        Peer peer = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        peer.usesConnector = true;
-        String link = name + "-" + links++;
-        peer.connectorHandshake = new ConnectorHandshake(link, StanzaPosition.START);
-        peer.leaseRequest = new LeaseRequest(name, link, false);
-        return peer;
+        return new FakeConnector(name, name + "-" + links++).connection(cluster.loop(), Jid.of(BRIDGE));
     }
 
     void assertRefused(Peer peer, String reason) throws Exception {
@@ -160,14 +158,6 @@ abstract class PoolFixture {
             new Instance(names[i], (i + 1) % 3);
         }
         cluster.settle();
-    }
-
-    /** Also waits until the instances count as working. */
-    void startWorkingPool(String... names) throws Exception {
-        startPool(names);
-        for (int i = 0; i < names.length; i++) {
-            reportWorking(i);
-        }
     }
 
     void shrinkState() throws Exception {
@@ -207,12 +197,6 @@ abstract class PoolFixture {
 
     void drain(Instance instance) throws Exception {
         TestCluster.await(pools.drains().set("cb1", instance.name, BridgeDrains.Drain.KEEPS_CALLS));
-        cluster.settle();
-    }
-
-    void reportWorking(int index) throws Exception {
-        String link = pools.instances(BRIDGE).get(index).holder().link();
-        TestCluster.await(pools.leases().report(BRIDGE, link, ProgramState.WORKING, PingHabit.ANSWERS));
         cluster.settle();
     }
 

@@ -36,7 +36,7 @@ final class PoolHomesTest extends PoolFixture {
     @ParameterizedTest
     @ValueSource(strings = {"get", "set", "jingle", "message", "presence"})
     void anAddressBelongsToTheInstanceThatFirstSendsFromIt(String kind) throws Exception {
-        startWorkingPool("a", "b", "c");
+        startPool("a", "b", "c");
         Peer ann = user("ann");
         Instance sender = instances.get(1);
         for (int i = 0; i < 4; i++) {
@@ -52,13 +52,12 @@ final class PoolHomesTest extends PoolFixture {
     @ParameterizedTest
     @ValueSource(strings = {"get", "set", "jingle", "message", "presence"})
     void anAddressStaysWithTheInstanceThatHasAcceptedIt(String kind) throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         Peer ann = user("ann");
         join(ann, "load");
         ann.send(stanza(kind, null, call("n")));
         pass(1);
         new Instance("b", 2);
-        reportWorking(1);
 
         join(user("ben"), "n");
         assertEquals("a", ownerOf("n").name);
@@ -66,7 +65,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void anIdleAddressOutlastsADrainAndARestartOfItsInstance() throws Exception {
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         join(ann, "call");
         Instance home = ownerOf("call");
@@ -86,7 +85,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void anAddressWithoutARecordIgnoresTheOtherInstances() throws Exception {
-        startWorkingPool("z");
+        startPool("z");
         for (String name : List.of("a", "b", "c")) {
             pass(1);
             new Instance(name, 2);
@@ -101,7 +100,7 @@ final class PoolHomesTest extends PoolFixture {
     @ValueSource(strings = {"user", "bridge", "presence", "stream"})
     void aJingleCallNeitherMovesNorExpiresUntilItIsEndedBy(String end) throws Exception {
         TestCluster.await(cluster.node(0).callBridges.setHandover("cb1", true));
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         ann.send(jingle(null, call("n"), "session-initiate"));
         pass(1);
@@ -124,7 +123,7 @@ final class PoolHomesTest extends PoolFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aCallerCannotEstablishItsOwnJingleCall(boolean isResult) throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         Instance only = instances.get(0);
         only.answers = false;
         Peer ann = user("ann");
@@ -143,7 +142,7 @@ final class PoolHomesTest extends PoolFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aCallThatAWorkingGatewayRefusesMovesNoAddress(boolean isJingle) throws Exception {
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         ann.send(jingle(null, call("n"), "session-initiate"));
         pass(1);
@@ -164,7 +163,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void aDrainWaitsUntilAnExchangeInAnUnknownProtocolIsSilent() throws Exception {
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         ann.send(stanza("set", null, call("n")));
         pass(1);
@@ -181,7 +180,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void theFailureOfItsInstanceTerminatesAJingleCall() throws Exception {
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         instances.get(0).peer.send(jingle(call("n"), ann.jid, "session-initiate"));
         ann.send(((Iq) ann.next()).result());
@@ -197,7 +196,7 @@ final class PoolHomesTest extends PoolFixture {
 
     @Test
     void anotherInstanceCanCallFromAnAddressOnlyWhenItsCallHasEnded() throws Exception {
-        startWorkingPool("a", "b");
+        startPool("a", "b");
         Peer ann = user("ann");
         instances.get(0).peer.send(jingle(call("n"), ann.jid, "session-initiate"));
         ann.send(((Iq) ann.next()).result());
@@ -221,7 +220,7 @@ final class PoolHomesTest extends PoolFixture {
     @ValueSource(booleans = {true, false})
     void madeUpAddressesDisplaceNothing(boolean areAccepted) throws Exception {
         shrinkState();
-        startWorkingPool("a");
+        startPool("a");
         reached(user("ann"), call("real"));
         instances.get(0).answers = areAccepted;
         for (int account = 0; account < 4; account++) {

@@ -18,7 +18,7 @@ final class PoolOutageTest extends PoolFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void refusalsButNotSilenceAreAnOutageUntilACallSucceeds(boolean isAnswered) throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         Instance only = instances.get(0);
         only.refusal = StanzaError.Condition.SERVICE_UNAVAILABLE;
         only.answers = isAnswered;
@@ -36,7 +36,7 @@ final class PoolOutageTest extends PoolFixture {
 
     @Test
     void anEarlierJingleCallDoesNotHideRefusedJoins() throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         user("ann").send(jingle(null, call("n"), "session-initiate"));
         join(user("ben"), "served");
         instances.get(0).refusal = StanzaError.Condition.SERVICE_UNAVAILABLE;
@@ -48,7 +48,7 @@ final class PoolOutageTest extends PoolFixture {
 
     @Test
     void aFullShareOfTheStateIsAnOutage() throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         join(user("ann"), "call");
         shrinkState(1024);
         assertEquals(PoolOutage.STATE_FULL, PoolOutage.of(pools, BRIDGE));

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.callbridge.BridgeDrains;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
@@ -37,14 +36,14 @@ final class PoolOutlierTest extends PoolFixture {
     private final Instance broken;
 
     PoolOutlierTest() throws Exception {
-        startWorkingPool("a");
+        startPool("a");
         healthy = instances.get(0);
         Peer regular = user("regular");
         for (int i = 0; i < 5; i++) {
             join(regular, "running" + i);
         }
         broken = new Instance("b", 2);
-        reportWorking(1);
+
         broken.refusal = Condition.SERVICE_UNAVAILABLE;
     }
 
@@ -216,11 +215,7 @@ final class PoolOutlierTest extends PoolFixture {
     @ValueSource(booleans = {true, false})
     void aJoinWhoseUserHasLeftAtOnceCountsAsAnswered(boolean isConfirmed) throws Exception {
         instances.remove(broken);
-        Peer receiving = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        receiving.usesConnector = true;
-        receiving.connectorHandshake = broken.peer.connectorHandshake;
-        receiving.leaseRequest =
-                new LeaseRequest("b", pools.instances(BRIDGE).get(1).holder().link(), true);
+        Peer receiving = broken.peer.connector.connection(cluster.loop(), Jid.of(BRIDGE));
         receiving.attach(cluster.node(0), SECRET);
         cluster.settle();
         Peer ann = user("ann");

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.feature.connector.ConnectorAlarmSources;
+import org.trestle.protocol.connector.ProgramState;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -350,12 +351,13 @@ final class PoolTest extends PoolFixture {
     @Tag("slow")
     @Tag("selection")
     void anInstanceIsShownAsActiveOnlyWhenItAcceptsCalls() throws Exception {
-        startPool("a", "b");
-        reportWorking(0);
+        startPool("a");
+        Instance starting = new Instance("b", 2, ProgramState.STARTING);
         assertFalse(pools.instances(BRIDGE).get(1).acceptsCalls());
         assertEquals(PoolReport.State.STARTING, reportOf(instances.get(1)).state());
 
-        reportWorking(1);
+        starting.peer.connector.report(cluster.node(2), Jid.of(BRIDGE), ProgramState.WORKING);
+        cluster.settle();
         assertTrue(pools.instances(BRIDGE).get(1).acceptsCalls());
         assertEquals(PoolReport.State.ACTIVE, reportOf(instances.get(1)).state());
     }

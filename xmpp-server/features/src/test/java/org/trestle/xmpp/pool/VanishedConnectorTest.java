@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
@@ -60,10 +59,7 @@ final class VanishedConnectorTest extends PoolFixture {
 
     @Test
     void noneIsReturnedIfTheConnectorContinuesOnAnotherNode() throws Exception {
-        Peer second = new Peer(cluster.loop(), Jid.of(BRIDGE));
-        second.usesConnector = true;
-        second.connectorHandshake = connector.connectorHandshake;
-        second.leaseRequest = new LeaseRequest("a", connector.leaseRequest.link(), true);
+        Peer second = connector.connector.connection(cluster.loop(), Jid.of(BRIDGE));
         send(4, "", 2);
         users.add(second.attach(cluster.node(2), SECRET));
         connector.breakConnection();

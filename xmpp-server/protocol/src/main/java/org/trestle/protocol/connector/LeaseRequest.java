@@ -23,10 +23,6 @@ public record LeaseRequest(String instance, String link, boolean isRenewal, bool
     private static final String ISOLATED_ATTRIBUTE = "isolated";
     private static final String READINESS_ATTRIBUTE = "readiness";
 
-    public LeaseRequest(String instance, String link, boolean isRenewal) {
-        this(instance, link, isRenewal, false, Readiness.UNKNOWN);
-    }
-
     /** Returns null if the element with these attributes has no valid request. */
     public static @Nullable LeaseRequest read(Function<String, @Nullable String> attributes) {
         String instance = attributes.apply(ConnectorProtocol.INSTANCE_ATTRIBUTE);

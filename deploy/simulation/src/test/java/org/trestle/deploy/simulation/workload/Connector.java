@@ -22,6 +22,7 @@ import org.trestle.deploy.simulation.cluster.SimCluster;
 import org.trestle.deploy.simulation.cluster.SimNode;
 import org.trestle.deploy.simulation.runtime.World;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.connector.Readiness;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
@@ -192,6 +193,11 @@ final class Connector extends Peer implements ClientLink.LoginListener {
         }
         online = true;
         sessionSocket = dialer.lastRead();
+    }
+
+    @Override
+    public Readiness readiness() {
+        return Readiness.RESPONSIVE;
     }
 
     @Override

@@ -62,9 +62,6 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
     private final List<Socket> sockets = new ArrayList<>();
     private final List<Runnable> unread = new ArrayList<>();
 
-    /** A connector of release 1.3 states no readiness, and does not yield. */
-    private final Readiness readiness;
-
     private FailoverLink link;
     private ProgramMonitor monitor;
     private boolean hangs;
@@ -77,7 +74,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         this.address = address;
         this.inbox = inbox;
         host = new SimHost(world, name, 1);
-        readiness = world.chance(30) ? Readiness.UNKNOWN : Readiness.RESPONSIVE;
+
         network = new SimDialer(world, cluster);
         List<NodeAddress> nodes = new ArrayList<>(network.addresses());
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
@@ -272,7 +269,7 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
 
     @Override
     public Readiness readiness() {
-        return readiness;
+        return Readiness.RESPONSIVE;
     }
 
     @Override

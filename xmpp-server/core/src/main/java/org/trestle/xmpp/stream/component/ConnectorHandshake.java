@@ -14,9 +14,6 @@ import org.trestle.protocol.xml.Element;
  * @param isContested see {@link ConnectorProtocol#CONTESTED_ATTRIBUTE}
  */
 public record ConnectorHandshake(String link, StanzaPosition position, boolean isContested) {
-    public ConnectorHandshake(String link, StanzaPosition position) {
-        this(link, position, false);
-    }
 
     /** Returns null for the handshake of a plain component. */
     static @Nullable ConnectorHandshake read(Element handshake) {

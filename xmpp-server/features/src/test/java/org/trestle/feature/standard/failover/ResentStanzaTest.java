@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.feature.mam.ArchiveFixture;
 import org.trestle.feature.support.IqRequester;
-import org.trestle.protocol.connector.StanzaPosition;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -22,11 +21,11 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
+import org.trestle.server.FakeConnector;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.stream.component.ConnectorHandshake;
 
 /** Tests stanzas that arrive late or twice, because their sender resends them or their recipient logs in again. */
 @Tag("slow")
@@ -34,6 +33,8 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
 final class ResentStanzaTest extends ArchiveFixture {
     private static final String RESOURCE = BOB + "/b";
     private static final String ROOM = "room@conference.trestle.test";
+
+    private final FakeConnector link = new FakeConnector("host", "link");
 
     private static void send(Peer from, String to, String body) {
         chat(from, to, "<body>" + body + "</body><no-permanent-store xmlns='urn:xmpp:hints'/>");
@@ -196,10 +197,7 @@ final class ResentStanzaTest extends ArchiveFixture {
     }
 
     private Peer connector(int node) throws Exception {
-        Peer connection = new Peer(cluster.loop(), Jid.of("cb1.trestle.test"));
-        connection.usesConnector = true;
-        connection.connectorHandshake = new ConnectorHandshake("link", StanzaPosition.START);
-        return connection.attach(cluster.node(node), "secret-of-cb1");
+        return link.connection(cluster.loop(), Jid.of("cb1.trestle.test")).attach(cluster.node(node), "secret-of-cb1");
     }
 
     @Test
