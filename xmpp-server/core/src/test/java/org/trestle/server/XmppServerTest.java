@@ -166,6 +166,28 @@ final class XmppServerTest extends RealServers {
         }
     }
 
+    /** Release 1.1 requests no lease, and releases 1.2 and 1.3 state no readiness. */
+    @ParameterizedTest
+    @ValueSource(strings = {"link='l'", "link='l' instance='host'"})
+    void aConnectorThatIsTooOldIsToldToUpgrade(String attributes) throws Exception {
+        try (Wire component = new Wire(components(0));
+                Wire client = Wire.authenticated(clients(0), "alice")) {
+            String id = component
+                    .send("<stream:stream to='cb1.trestle.test' xmlns='jabber:component:accept'"
+                            + " xmlns:stream='http://etherx.jabber.org/streams'>")
+                    .until(" id='([^']+)'")
+                    .group(1);
+            component
+                    .send("<handshake connector='1' transparent='1' " + attributes + ">"
+                            + TestCluster.digest(id, "secret-of-cb1") + "</handshake>")
+                    .until("<policy-violation.*too old for the cluster; upgrade it");
+            client.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind' " + attributes
+                            + "/></iq>")
+                    .until("<not-allowed.*too old for the cluster; upgrade it");
+            assertEquals(0, cluster.node(0).directory().size());
+        }
+    }
+
     @Test
     void aFencedNodeEndsSessionsThatCannotBeResumed() throws Exception {
         try (Wire alice = Wire.client(clients(0), "alice", "a");

@@ -102,9 +102,9 @@ public abstract class FailoverLink {
         /** Called once if the link cannot continue. It is closed then. */
         default void failed(StreamFailure failure) {}
 
-        /** Returns what the link's requests for the lease say about the program. */
+        /** Returns what the link's requests for the lease say about the program. The packaged bridge makes no such requests. */
         default Readiness readiness() {
-            return Readiness.UNKNOWN;
+            return Readiness.WAITING;
         }
 
         /** See {@link ConnectorProtocol#CONTESTED_ATTRIBUTE}. */
@@ -510,7 +510,6 @@ public abstract class FailoverLink {
     private void refreshNodes() {
         if (sending != null && isOpen() && isWritable() && environment.nodes().startRefresh(now())) {
             ask(null, Iq.Type.GET, NodeList.REQUEST).thenAccept(answer -> {
-                // A node of release 1.0 returns an error, and the configured nodes remain in use.
                 Element nodes = answer.isError() ? null : answer.child("nodes", ConnectorProtocol.NAMESPACE);
                 if (nodes != null) {
                     try {

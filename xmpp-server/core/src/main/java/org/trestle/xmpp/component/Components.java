@@ -254,10 +254,13 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
 
     private CompletionStage<ComponentHandshakeResult> admitAuthenticated(
             XmppStream stream, String name, String domain, @Nullable ConnectorHandshake connector) {
-        if (pools.isPool(domain) && (connector == null || stream.leaseRequest() == null)) {
-            String reason =
-                    domain + " is a pool, so each instance must connect through a connector of release 1.2 or later;"
-                            + " run \"trestle connector init\", or turn the pool off";
+        if (stream.isFromConnector() && (connector == null || stream.leaseRequest() == null)) {
+            reportRefusal(stream, domain, "needs-connector", ConnectorProtocol.TOO_OLD);
+            return refused(StreamError.Condition.POLICY_VIOLATION, ConnectorProtocol.TOO_OLD);
+        }
+        if (pools.isPool(domain) && !stream.isFromConnector()) {
+            String reason = domain + " is a pool, so each instance must connect through a connector;"
+                    + " run \"trestle connector init\", or turn the pool off";
             reportRefusal(stream, domain, "needs-connector", reason);
             return refused(StreamError.Condition.POLICY_VIOLATION, reason);
         }
@@ -279,12 +282,8 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         LeaseRequest request = stream.leaseRequest();
         String session = ConnectorSessions.sessionOf(domain, id);
         if (request == null) {
-            return isExcluded(stream, domain, session)
-                    ? refused(
-                            StreamError.Condition.RESOURCE_CONSTRAINT,
-                            "another instance of " + domain
-                                    + " is active; upgrade and restart this connector to make it a standby")
-                    : attachConnector(stream, id, name, domain, connector, false);
+            // The packaged bridge uses acknowledgements without a lease.
+            return attachConnector(stream, id, name, domain, connector, false);
         }
         ConnectorLeases.Claim claim =
                 new ConnectorLeases.Claim(leaseAddressOf(domain, session, request), session, request, stream.peer());
@@ -369,14 +368,6 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         return leases.claim(claim, isOccupied);
     }
 
-    /** Returns whether another instance's lease keeps a connector out, even one that does not know leases. */
-    private boolean isExcluded(XmppStream stream, String domain, String session) {
-        Lease lease = leases.of(domain);
-        return stream.isFromConnector()
-                && !lease.isHeldBy(session)
-                && (lease.holder() != null || !lease.successor().isEmpty());
-    }
-
     private CompletionStage<ComponentHandshakeResult> attachConnector(
             XmppStream stream, String id, String name, String domain, ConnectorHandshake connector, boolean hasLease) {
         return missedStanzas
@@ -431,9 +422,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     private ComponentHandshakeResult attached(ComponentConnection connection, boolean done, boolean hasLease) {
         // The lease may have changed before the connection was in the directory, where fencing would have found it.
         String domain = connection.address().domain();
-        boolean isFenced = hasLease
-                ? !pools.isLeased(domain, connection.sessionId())
-                : isExcluded(connection.stream(), domain, connection.sessionId());
+        boolean isFenced = hasLease && !pools.isLeased(domain, connection.sessionId());
         if (done && !isFenced && !connection.isClosed()) {
             LOG.info(
                     "component={} peer={} connected",

@@ -23,9 +23,7 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
-import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.connector.ProgramState;
-import org.trestle.protocol.connector.Readiness;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -160,8 +158,7 @@ public final class LeaseMonitor implements ClusterSessionDirectory.Listener, Aut
         Stream.concat(Stream.of(holder.session()), connectionsOf(address, holder.session()))
                 .flatMap(each -> Stream.ofNullable(endpoints.get(each)))
                 .forEach(endpoint -> endpoint.runLater(() -> {
-                    LeaseRequest request = endpoint.stream().leaseRequest();
-                    if (request == null || request.readiness() == Readiness.UNKNOWN) {
+                    if (endpoint.stream().leaseRequest() == null) {
                         endYield(address, holder);
                     } else {
                         endpoint.stream().sendXml(ConnectorProtocol.YIELD.toString());

@@ -308,14 +308,13 @@ public final class ConnectorLeases {
                 .withoutStandbys(each -> each.instance().name().equals(claim.request.instance()));
     }
 
-    /** Renews the lease of a session that is being resumed. A session from before the cluster's upgrade acquires it. */
+    /** Renews the lease of a session that is being resumed. */
     public CompletionStage<Lease> renew(Claim claim) {
         return update(claim.address, lease -> {
             Lease.Holder holder = lease.holder();
-            if (holder == null) {
-                return lease.wasHeldBy(claim.session) ? lease : acquired(lease, claim);
-            }
-            return lease.isHeldBy(claim.session) ? lease.withHolder(holder.renewedBy(claim.instance())) : lease;
+            return holder != null && lease.isHeldBy(claim.session)
+                    ? lease.withHolder(holder.renewedBy(claim.instance()))
+                    : lease;
         });
     }
 

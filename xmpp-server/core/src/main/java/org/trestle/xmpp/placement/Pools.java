@@ -1,6 +1,5 @@
 package org.trestle.xmpp.placement;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +28,6 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
 
     /** The leases of a pool, including those of instances that have gone. */
     public static final int MAX_LEASES = 4 * MAX_INSTANCES;
-
-    /** A connector that has not reported on its program after this time is of release 1.2. */
-    private static final Duration REPORT_TIME = Duration.ofSeconds(3);
 
     /** Creates the view for callers that ask only about the addresses of components. */
     public static Pools of(Cluster cluster, CallBridges bridges, Timers timers) {
@@ -100,9 +96,7 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
     /** Returns whether the program of an instance has answered, or cannot be expected to. */
     public boolean works(String domain, Lease.Holder holder) {
         return holder.program() == ProgramState.WORKING
-                || (holder.program() == ProgramState.UNKNOWN
-                        && (pingHabit(domain) == PingHabit.IGNORES
-                                || holder.since().plus(REPORT_TIME).isBefore(now())));
+                || (holder.program() == ProgramState.UNKNOWN && pingHabit(domain) == PingHabit.IGNORES);
     }
 
     /** Returns how the pool's program treats pings, which shows what the silence of a new instance means. */

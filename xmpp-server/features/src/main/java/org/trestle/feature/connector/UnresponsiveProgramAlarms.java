@@ -16,7 +16,7 @@ import org.trestle.xmpp.lease.LeaseAddress;
 public record UnresponsiveProgramAlarms(ConnectorLeases leases, Timers timers) implements AlarmTracker.Source {
     static final String TYPE = "xmppProgramUnresponsive";
 
-    /** How long a replaced instance is reported unless it returns. A connector of release 1.3 returns under another name after a restart. */
+    /** How long a replaced instance is reported unless it returns. A connector in a container may return under another name. */
     private static final Duration REPLACED_TIME = Duration.ofMinutes(15);
 
     @Override

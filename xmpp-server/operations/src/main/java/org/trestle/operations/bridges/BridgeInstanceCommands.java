@@ -494,13 +494,6 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                                 + listed);
     }
 
-    @Override
-    public boolean answersPing(String address) throws ConsoleException {
-        return Await.done(measure(address, new ConcurrentSkipListSet<>()), Await.CHANGE_TIMEOUT)
-                        .responseMillis()
-                != null;
-    }
-
     /** A program that cannot wait for its handshake is absent while it restarts. */
     private boolean mayHaveStandby(Lease lease) {
         return !lease.standbyInstances().isEmpty()

@@ -24,14 +24,9 @@ final class InstanceSwitch {
     private static final int POLLS_PER_CENSUS = 5;
     private static final Duration PROGRESS_DELAY = Duration.ofSeconds(3);
 
-    /** A connector that has not reported on its program after this time is of release 1.2. */
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
-
     /** Examines the connections of the address. */
     interface Connections {
         boolean holderReceives(String address, Lease lease);
-
-        boolean answersPing(String address) throws ConsoleException;
     }
 
     private final ConnectorLeases leases;
@@ -128,7 +123,7 @@ final class InstanceSwitch {
                             "the switch has failed, because the standby's program has ended; " + name
                                     + " is active with a new session" + seeStatus);
                 }
-                if (connections.holderReceives(address, lease) && isWorking(holder.program(), waited)) {
+                if (connections.holderReceives(address, lease) && holder.program() == ProgramState.WORKING) {
                     return name;
                 }
             }
@@ -138,13 +133,6 @@ final class InstanceSwitch {
                 ErrorCategory.BUSY,
                 "the active instance was disconnected, but its successor has not answered within "
                         + TAKEOVER_TIMEOUT.toSeconds() + " s" + seeStatus);
-    }
-
-    private boolean isWorking(ProgramState program, long waitedNanos) throws ConsoleException {
-        return program == ProgramState.WORKING
-                || (program == ProgramState.UNKNOWN
-                        && waitedNanos > REPORT_TIMEOUT.toNanos()
-                        && connections.answersPing(address));
     }
 
     private static void pause() throws ConsoleException {

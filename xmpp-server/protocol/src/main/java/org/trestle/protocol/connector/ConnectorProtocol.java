@@ -12,7 +12,7 @@ import org.trestle.protocol.xml.Element;
 
 /**
  * The names in the extensions with which a peer survives the failure of its node; see {@code
- * docs/reference/call-bridges.md}. A peer requests them with attributes, which a node of release 1.0 ignores.
+ * docs/reference/call-bridges.md}. A peer requests them with attributes.
  */
 public final class ConnectorProtocol {
     public static final String NAMESPACE = "urn:trestle:connector:0";
@@ -71,10 +71,7 @@ public final class ConnectorProtocol {
     /** The attribute of {@link #RELEASE} that says why the program's stream has ended, for the operator. */
     public static final String REASON_ATTRIBUTE = "reason";
 
-    /**
-     * Asks the holder's connector to finish its stream and release the lease, because a successor is ready. Only a connector that has
-     * stated its {@link Readiness} knows this element.
-     */
+    /** Asks the holder's connector to finish its stream and release the lease, because a successor is ready. */
     public static final Element YIELD = Element.of("yield", NAMESPACE).build();
 
     /**
@@ -86,6 +83,10 @@ public final class ConnectorProtocol {
     /** The text of the stream error for a session that has lost its lease. */
     public static final String LEASE_ENDED =
             "the cluster has ended this session, because it was unreachable or another instance has taken over; connect again";
+
+    /** The text of the refusal for a connector without a complete {@link LeaseRequest}. */
+    public static final String TOO_OLD =
+            "this connector is too old for the cluster; upgrade it to the release of the nodes, and restart it";
 
     private ConnectorProtocol() {}
 

@@ -10,7 +10,7 @@ import org.trestle.protocol.xml.XmlWriter;
 
 /**
  * The attributes with which a connector asks for the lease of an address, in a component's handshake, in {@code <bind/>} or in
- * {@code <resume/>}. A cluster below feature level 8 ignores them.
+ * {@code <resume/>}.
  *
  * @param instance names the connector's process, for the operator
  * @param link names one stream of the connector's program
@@ -27,13 +27,14 @@ public record LeaseRequest(String instance, String link, boolean isRenewal, bool
     public static @Nullable LeaseRequest read(Function<String, @Nullable String> attributes) {
         String instance = attributes.apply(ConnectorProtocol.INSTANCE_ATTRIBUTE);
         String link = attributes.apply(ConnectorProtocol.LINK_ATTRIBUTE);
-        return instance != null && link != null && isName(instance) && isName(link)
+        Readiness readiness = Readiness.read(attributes.apply(READINESS_ATTRIBUTE));
+        return instance != null && link != null && readiness != null && isName(instance) && isName(link)
                 ? new LeaseRequest(
                         instance,
                         link,
                         attributes.apply(ConnectorProtocol.LEASE_ATTRIBUTE) != null,
                         attributes.apply(ISOLATED_ATTRIBUTE) != null,
-                        Readiness.read(attributes.apply(READINESS_ATTRIBUTE)))
+                        readiness)
                 : null;
     }
 
@@ -52,9 +53,7 @@ public record LeaseRequest(String instance, String link, boolean isRenewal, bool
         if (wasIsolated) {
             all.put(ISOLATED_ATTRIBUTE, "1");
         }
-        if (readiness != Readiness.UNKNOWN) {
-            all.put(READINESS_ATTRIBUTE, readiness.label());
-        }
+        all.put(READINESS_ATTRIBUTE, readiness.label());
         return all;
     }
 

@@ -7,7 +7,7 @@ import org.trestle.protocol.xml.Element;
 
 /** What a connector knows about its program. It reports each change in an IQ to the server, and leases store these names. */
 public enum ProgramState {
-    /** The connector has not reported yet, or is of release 1.2. */
+    /** The connector has not reported yet. */
     UNKNOWN,
     /** The program is expected to answer pings, and has not reacted since the start of its session. */
     STARTING,

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * so a standby that has hung or exited never costs the active instance its session.
  */
 public enum Readiness {
-    /** The connector is of release 1.3 or earlier. It does not check its program, and does not know {@link ConnectorProtocol#YIELD}. */
-    UNKNOWN,
+
     /** The program is not running, or has waited since its last sign of life. It needs an invitation to show that it works. */
     WAITING,
     /** The program has just connected. That suffices for a lease whose holder is gone. */
@@ -18,11 +17,11 @@ public enum Readiness {
     /** The program has reacted to the invitation, so it may replace an instance that is still connected. */
     RESPONSIVE;
 
-    static Readiness read(@Nullable String label) {
+    static @Nullable Readiness read(@Nullable String label) {
         return Stream.of(values())
                 .filter(each -> each.label().equals(label))
                 .findAny()
-                .orElse(UNKNOWN);
+                .orElse(null);
     }
 
     String label() {
@@ -34,6 +33,6 @@ public enum Readiness {
     }
 
     public boolean mayReplaceHolder() {
-        return this == RESPONSIVE || this == UNKNOWN;
+        return this == RESPONSIVE;
     }
 }

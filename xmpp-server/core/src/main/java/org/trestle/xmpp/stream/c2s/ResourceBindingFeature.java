@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream.c2s;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -83,7 +84,15 @@ final class ResourceBindingFeature implements StreamFeature {
             return;
         }
         Element bind = iq.child("bind", Namespaces.BIND);
-        stream.leaseRequest(bind == null ? null : LeaseRequest.read(bind::attribute));
+        LeaseRequest lease = bind == null ? null : LeaseRequest.read(bind::attribute);
+        if (bind != null && lease == null && bind.attribute(ConnectorProtocol.LINK_ATTRIBUTE) != null) {
+            bindDone(
+                    iq,
+                    account,
+                    new BindResult.Refused(StanzaError.of(Condition.NOT_ALLOWED, ConnectorProtocol.TOO_OLD)));
+            return;
+        }
+        stream.leaseRequest(lease);
         stream.await(
                 host.bind(stream, account, request.resource()), (result, failure) -> bindDone(iq, account, result));
     }
