@@ -39,7 +39,6 @@ import org.trestle.bridge.mesh.MeshBackend;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.protocol.stanza.StanzaError.Condition;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
 import org.trestle.runtime.config.ConfigurationException;
@@ -202,8 +201,6 @@ public final class BridgeService implements AutoCloseable {
         Element error = answer.child("error", Namespaces.CLIENT);
         if (error == null) {
             accepted.complete(null);
-        } else if (error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null) {
-            connections.abandonNode("the node runs a release without spaces; upgrade it");
         } else {
             Element text = error.child("text", Namespaces.STANZA_ERRORS);
             log.warn("the node refused a heartbeat: {}", text == null ? "no reason given" : text.text());

@@ -180,13 +180,6 @@ final class ProgramLauncher implements FailoverLink.Listener {
         }
     }
 
-    /** A node of release 1.3 grants a vacant lease without an invitation. The program's own link must get it. */
-    @Override
-    public void connected() {
-        invitedNanos = components.nanos();
-        closeLink();
-    }
-
     @Override
     public void received(Stanza stanza) {}
 

@@ -56,7 +56,6 @@ public final class ComponentLink extends FailoverLink {
 
     private static final int MAX_NODE_REQUESTS = 1024;
     private static final String ACK_ID_PREFIX = "sequence-";
-    private static final String PROBE_ID = "probe";
 
     private final DomainJid domain;
     private final boolean prefersFirstNodes;
@@ -110,14 +109,6 @@ public final class ComponentLink extends FailoverLink {
         secret = next;
     }
 
-    /** Closes the connection over which the link sends, because its node cannot serve the component. */
-    public void abandonNode(String reason) {
-        NodeConnection connection = sending();
-        if (connection != null) {
-            connection.close(reason);
-        }
-    }
-
     @Override
     public boolean send(Stanza stanza) {
         Connection origin = stanza instanceof Iq iq && !iq.isRequest() && server.equals(iq.to())
@@ -153,12 +144,8 @@ public final class ComponentLink extends FailoverLink {
     @Override
     void requestAck(NodeConnection connection, long count) {
         requestedCount = count;
-        connection.write(sequenceRequest(ACK_ID_PREFIX + count, uniqueName, count));
-    }
-
-    private static String sequenceRequest(String id, String name, long count) {
-        return "<iq type='set' id='" + id + "'><sequence xmlns='urn:trestle:sequence:0' name='" + name + "' count='"
-                + count + "'/></iq>";
+        connection.write("<iq type='set' id='" + ACK_ID_PREFIX + count
+                + "'><sequence xmlns='urn:trestle:sequence:0' name='" + uniqueName + "' count='" + count + "'/></iq>");
     }
 
     @Override
@@ -166,10 +153,10 @@ public final class ComponentLink extends FailoverLink {
         boolean hasAlternative = connections.stream().anyMatch(ComponentLink::isResponsive);
         for (NodeConnection each : List.copyOf(connections)) {
             Connection connection = (Connection) each;
-            // A node that sends heartbeats ends a silent connection just as early, so only a new one can keep the
-            // session.
-            Duration timeout =
-                    hasAlternative || (isTransparent() && connection.acknowledges) ? FAILOVER_TIMEOUT : SILENCE_TIMEOUT;
+            // The node ends a connector's silent connection just as early, so only a new one can keep the session.
+            Duration timeout = hasAlternative || (isTransparent() && connection.isAuthenticated())
+                    ? FAILOVER_TIMEOUT
+                    : SILENCE_TIMEOUT;
             if (connection.isSilentFor(timeout)) {
                 connection.abort("the node did not answer within " + timeout.toSeconds() + " s");
             } else if (connection.isAuthenticated()) {
@@ -249,8 +236,6 @@ public final class ComponentLink extends FailoverLink {
             }
             onStandby(!answer.isInvited());
             listener.standby(answer);
-        } else if (!hasLease) {
-            fail(LEASE_ENDED); // Both instances were connected before the cluster's upgrade.
         }
     }
 
@@ -372,17 +357,13 @@ public final class ComponentLink extends FailoverLink {
         private final StanzaReader reader = StanzaReader.ofComponent(null);
         private final Deque<Origin> announced = new ArrayDeque<>();
 
-        /** Whether the node speaks {@link ConnectorProtocol}, which a node of release 1.0 does not. */
-        private boolean acknowledges;
-
         private final long openedNanos = now();
         private String streamId = "";
 
-        /** See {@link ConnectorProtocol#INDEX_ATTRIBUTE}. For a node before 1.6.0, it is derived from the order of the answers. */
+        /** See {@link ConnectorProtocol#INDEX_ATTRIBUTE}. */
         private long index;
 
         private boolean isStandby;
-        private boolean probed;
         private final ReceivedCount count = new ReceivedCount();
         private int reported;
         private int reportedConfirmed;
@@ -428,20 +409,15 @@ public final class ComponentLink extends FailoverLink {
         }
 
         void keepAlive() {
-            if (acknowledges && (!reportedPosition.equals(position) || reportedConfirmed != count.confirmed())) {
+            if (!reportedPosition.equals(position) || reportedConfirmed != count.confirmed()) {
                 report();
-            } else if (acknowledges) {
+            } else {
                 write(" ");
-            } else if (this != sending() && isSilentFor(PROBE_AFTER)) {
-                // Any node answers this request, and it does not affect the link's sequence.
-                probed = true;
-                write(sequenceRequest(PROBE_ID, PROBE_ID, 0));
             }
         }
 
         boolean expectsAnswer(Iq iq) {
-            return (iq.from() == null || server.equals(iq.from()))
-                    && (iq.id().startsWith(ACK_ID_PREFIX) || (probed && iq.id().equals(PROBE_ID)));
+            return (iq.from() == null || server.equals(iq.from())) && iq.id().startsWith(ACK_ID_PREFIX);
         }
 
         @Override
@@ -449,7 +425,6 @@ public final class ComponentLink extends FailoverLink {
             StartTag tag = child.tag();
             if (!isAuthenticated()) {
                 if (tag.name().equals("handshake")) {
-                    acknowledges = tag.attribute(ConnectorProtocol.HANDSHAKE_ATTRIBUTE) != null;
                     hasLease |= tag.attribute(ConnectorProtocol.LEASE_ATTRIBUTE) != null;
                     String named = tag.attribute(ConnectorProtocol.SERVER_ATTRIBUTE);
                     server = named != null && Jid.parse(named) instanceof DomainJid jid ? jid : parentOf(domain);
@@ -458,7 +433,7 @@ public final class ComponentLink extends FailoverLink {
                         listener.inPool(poolsPings);
                     }
                     Long logIndex = Longs.tryParse(String.valueOf(tag.attribute(ConnectorProtocol.INDEX_ATTRIBUTE)));
-                    index = logIndex != null ? logIndex : newest == null ? 0 : newest.index + 1;
+                    index = logIndex == null ? 0 : logIndex;
                     markAuthenticated();
                     onAuthenticated(this, tag.attribute("node"));
                 } else if (tag.is(StandbyAnswer.ELEMENT, ConnectorProtocol.NAMESPACE)) {
@@ -504,14 +479,14 @@ public final class ComponentLink extends FailoverLink {
 
         @Override
         void afterElements() {
-            if (acknowledges && reported != count.received()) {
+            if (reported != count.received()) {
                 report();
             }
         }
 
         /** The node returns the messages that are unconfirmed when the lease ends, so it needs the final count. */
         void release(String xml) {
-            if (acknowledges && reportedConfirmed != count.confirmed()) {
+            if (reportedConfirmed != count.confirmed()) {
                 report();
             }
             write(xml);

@@ -146,7 +146,7 @@ public final class ProgramMonitor {
         return idPrefix + "discovery";
     }
 
-    /** Asks the cluster to let the successor wait, because the program is being stopped. Nodes of release 1.4 ignore that. */
+    /** Asks the cluster to let the successor wait, because the program is being stopped. */
     public void reportStopping() {
         link.ask(null, Iq.Type.SET, reported.state.report(link.uniqueName, reported.pings, true));
     }

@@ -14,6 +14,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -53,6 +57,7 @@ final class ConnectorServiceTest {
     Path directory;
 
     private final List<Closeable> sockets = new ArrayList<>();
+    private final ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
     private ServerSocket node;
     private String ports;
     private int componentPort;
@@ -83,6 +88,7 @@ final class ConnectorServiceTest {
 
     @AfterEach
     void stop() throws IOException {
+        heartbeats.shutdownNow();
         for (Closeable socket : sockets) {
             socket.close();
         }
@@ -138,17 +144,35 @@ final class ConnectorServiceTest {
         Socket atNode = node.accept();
         // The final stream error ends the link, so that the connector does not wait for acknowledgements when it stops.
         sockets.add(0, () -> {
-            if (!atNode.isClosed()) {
+            try {
                 write(atNode, new StreamFailure("host-gone", "").xml());
+            } catch (SocketException closed) {
+                // The test or the connector has already ended this connection.
             }
         });
         sockets.add(atNode);
         return atNode;
     }
 
+    /** Accepts the link as a node does, and sends heartbeats until the connection ends. */
+    private void grantLease(Socket atNode) throws IOException {
+        write(atNode, HEADER + "id='1'><handshake connector='1' lease='1' index='1'/>");
+        heartbeats.scheduleWithFixedDelay(
+                () -> {
+                    try {
+                        write(atNode, " ");
+                    } catch (IOException ended) {
+                        throw new UncheckedIOException(ended);
+                    }
+                },
+                1,
+                1,
+                TimeUnit.SECONDS);
+    }
+
     private Bridge connect(String host, String name) throws IOException {
         Bridge bridge = new Bridge(handshake(host, name), acceptAtNode());
-        write(bridge.atNode(), HEADER + "id='1'><handshake/>");
+        grantLease(bridge.atNode());
         readUntil(bridge.program(), "<handshake/>");
         return bridge;
     }
@@ -310,11 +334,9 @@ final class ConnectorServiceTest {
         sockets.add(program);
         write(program, HEADER + "to='cb1.example.com' version='1.0'>");
         Socket atNode = acceptAtNode();
-        // A node of release 1.3 grants the lease whatever the readiness is.
-        write(
-                atNode,
-                HEADER
-                        + "id='1'><handshake lease='1'/><message from='bob@example.com' to='cb1.example.com' id='private'/>");
+        // The connector does not rely on the node, which should refuse the lease to a program that only waits.
+        grantLease(atNode);
+        write(atNode, "<message from='bob@example.com' to='cb1.example.com' id='private'/>");
         readUntil(program, " id='(.*)'");
         write(program, "<handshake>wrong</handshake>");
         assertFalse(readUntil(program, "(?s).*not-authorized").group().contains("private"));
@@ -363,7 +385,7 @@ final class ConnectorServiceTest {
         Socket atNode = acceptAtNode();
         readUntil(program, "<handshake/>");
         write(program, "<message to='bob@example.com' id='early'/>");
-        write(atNode, HEADER + "id='1'><handshake lease='1'/>");
+        grantLease(atNode);
         readUntil(atNode, "id='early'");
     }
 
@@ -430,7 +452,7 @@ final class ConnectorServiceTest {
         bridge.atNode().close();
         Socket next = acceptAtNode();
         assertServes("/health", "503 Service", "\"disconnected\"");
-        write(next, HEADER + "id='2'><handshake/>");
+        grantLease(next);
         new Bridge(bridge.program(), next).assertConnected();
         connector.report(true, false);
         assertServes(

@@ -30,6 +30,7 @@ final class ComponentLinkTest {
     private ComponentLink link;
     private Socket a;
     private Socket b;
+    private int logIndex;
 
     private void connect(@Nullable Duration giveUpAfter, boolean prefersFirstNodes) {
         link = new ComponentLink(nodes.environment(giveUpAfter), BRIDGE, "secret", prefersFirstNodes, nodes);
@@ -45,7 +46,7 @@ final class ComponentLinkTest {
     }
 
     private Socket accept(String host) {
-        return accept(host, "<handshake connector='1' node='" + host + "'/>");
+        return accept(host, "<handshake connector='1' node='" + host + "' index='" + ++logIndex + "'/>");
     }
 
     private Socket accept(String host, String answer) {
@@ -313,19 +314,6 @@ final class ComponentLinkTest {
         b.send("<iq type='set' id='lookup' from='example.com' to='cb1.example.com'><join xmlns='urn:example'/></iq>");
         link.send(Iq.of(Iq.Type.RESULT, BRIDGE, Jid.of("example.com"), "lookup"));
         assertEquals(List.of("lookup"), ids(b));
-    }
-
-    @Test
-    void aNodeOfReleaseOneGetsProbesInsteadOfAcknowledgements() {
-        connect();
-        b.link.closed("reset", false);
-        Socket c = accept("c", "<handshake/>");
-        c.send("<presence id='one' from='bob@example.com/desk' to='cb1.example.com'/>");
-        assertEquals("", c.take());
-        nodes.pass(1250, a);
-        assertEquals(List.of("probe"), ids(c));
-        c.send("<iq type='result' id='probe' from='example.com'/>");
-        assertEquals(List.of("one"), nodes.events);
     }
 
     @Test
