@@ -51,7 +51,7 @@ export class Call extends EventTarget {
   isWaiting = false;
   /** The guests in the waiting room, which only moderators learn. @type {WaitingGuest[]} */
   waiting = [];
-  /** What the bridge offers beyond the protocol of earlier releases. @type {string[]} */
+  /** The optional parts of the protocol that the bridge offers. @type {string[]} */
   features = [];
   health = assess(true, undefined, []);
   /** The name of the participant who has left last, if that was because its media failed. */

@@ -141,10 +141,9 @@ export class JanusConnections {
     this.feeds = new Map();
     for (const stream of streams) {
       const id = stream.getAttribute('feed') ?? '', transceiver = transceivers.find(({mid}) => mid === stream.getAttribute('mid'));
-      if (!transceiver) continue;
+      const source = SOURCES.find((each) => each === stream.getAttribute('source'));
+      if (!transceiver || !source) continue;
       const feed = this.feeds.get(id) ?? {rating: new QualityRating(), silentSeconds: 0, ...known.get(id), transceivers: new Map()};
-      // An older bridge names no source, and carries only a microphone and a camera.
-      const source = SOURCES.find((each) => each === stream.getAttribute('source')) ?? (transceiver.receiver.track.kind === 'audio' ? 'microphone' : 'camera');
       feed.transceivers.set(source, transceiver);
       this.feeds.set(id, feed);
     }

@@ -96,7 +96,7 @@ function card(space, client, change) {
     'aria-describedby': heading, onclick: () => open(space, change)}, t(key));
   const origin = policy.origin ?? location.origin, link = origin + space.path;
   const invite = () => loadInvitation(client, space.id, origin)
-    .then((invitation) => (invitation ? showInvitation(invitation, origin) : toast(t('problem.server'))), (failure) => toast(t(problemOf(failure))));
+    .then((invitation) => showInvitation(invitation, origin), (failure) => toast(t(problemOf(failure))));
   // A link that admits nobody would fail the join page's check. The owner needs only the call ID.
   const entry = `${space.linkWorks || !space.call ? `${space.path}&` : `/join/${space.call}?`}user`;
   return el('article', {class: 'card space', 'aria-labelledby': heading},

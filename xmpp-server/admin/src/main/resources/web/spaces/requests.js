@@ -33,11 +33,11 @@ export const problemOf = (failure) => `problem.${(failure instanceof XmppError &
 export const listSpaces = async (client) => parse(await client.sendIq('get', client.domain, xml('spaces', CALLS)));
 
 /**
- * Returns the `<invitation/>` of a space. It is missing in the answer of a node of an earlier release.
+ * Returns the `<invitation/>` of a space.
  * @param {Client} client
  * @param {string} id
  * @param {string} origin
- * @returns {Promise<Element | undefined>}
+ * @returns {Promise<Element>}
  */
 export const loadInvitation = async (client, id, origin) =>
   (await client.sendIq('get', client.domain, xml('spaces', CALLS, {invitation: id, origin}))).getElementsByTagNameNS(CALLS, 'invitation')[0];

@@ -33,8 +33,8 @@ final class CallEntrance {
     private final LongSupplier nanoTime;
 
     /**
-     * Until this time, a ticket for rejoining stands in for a seat. That is needed when a bridge or a node of an earlier
-     * release, which records no seats, had the call last.
+     * Until this time, a ticket for rejoining stands in for a seat. That is needed when the call's row is an old one,
+     * without seats.
      */
     private final long trustsReentryUntilNanos;
 

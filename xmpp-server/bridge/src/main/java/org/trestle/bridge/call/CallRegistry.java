@@ -18,7 +18,6 @@ import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.call.Seat;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
-import org.trestle.protocol.xml.Namespaces;
 
 /**
  * Holds the calls on this bridge and keeps them consistent with the cluster: it reports their participants, and closes a call
@@ -43,9 +42,6 @@ public final class CallRegistry {
     private final String instance = UUID.randomUUID().toString();
     private final MediaBackend backend;
     private final Map<String, HostedCall> calls = new HashMap<>();
-
-    /** The calls that the cluster has assigned to this bridge, by call ID, from the latest heartbeat response. */
-    private Map<String, Element> claims = Map.of();
 
     /** Orders the requests for rules and the confirmed changes, so that a late answer cannot undo a newer one. */
     private long sequence;
@@ -117,12 +113,6 @@ public final class CallRegistry {
         return link.ask(Iq.Type.GET, request("state", space, id).build()).thenApply(answer -> {
             Element state = answer.isError() ? null : answer.child("state", CallProtocol.NAMESPACE);
             Element claim = state == null ? null : state.child("call", CallProtocol.NAMESPACE);
-            Element error = answer.child("error", Namespaces.CLIENT);
-            if (error != null && error.child("service-unavailable", Namespaces.STANZA_ERRORS) != null) {
-                // A node of an earlier release states the rules only in its answers to heartbeats.
-                return claims.getOrDefault(
-                        id, Element.of("call", CallProtocol.NAMESPACE).build());
-            }
             if (claim == null) {
                 throw new IllegalStateException("the node did not confirm the call");
             }
@@ -131,8 +121,7 @@ public final class CallRegistry {
     }
 
     private static @Nullable List<Seat> recordedSeats(Element state) {
-        String count = state.attribute("seats");
-        return count == null || count.equals("unknown")
+        return "unknown".equals(state.attribute("seats"))
                 ? null
                 : state.children().stream()
                         .filter(child -> child.is("seat", CallProtocol.NAMESPACE))
@@ -186,9 +175,6 @@ public final class CallRegistry {
                     .attribute("video", participant.state().video().equals("nothing") ? "off" : "on")
                     .build());
         }
-        if (call.rules().grants() == null) {
-            return report.build(); // A node of an earlier release would take the seats for a malformed member.
-        }
         Element.Builder seats = Element.of("seats", CallProtocol.NAMESPACE)
                 .attribute("waiting", String.valueOf(call.seats.waiting().size()));
         call.seats.snapshot().forEach(seat -> seats.child(seat.element(CallProtocol.NAMESPACE)));
@@ -236,7 +222,7 @@ public final class CallRegistry {
      */
     private void apply(Element result, List<HostedCall> listed) {
         tickets.serverTime(Instant.ofEpochMilli(Long.parseLong(String.valueOf(result.attribute("time")))));
-        claims = new HashMap<>();
+        Map<String, Element> claims = new HashMap<>();
         result.children().forEach(claim -> claims.put(String.valueOf(claim.attribute("id")), claim));
         for (HostedCall call : listed) {
             Element claim = claims.get(call.id());
@@ -273,9 +259,8 @@ public final class CallRegistry {
     /** Returns whether the counts in the cluster's record of a call match the call. */
     private static boolean isRecorded(HostedCall call, Element claim) {
         return String.valueOf(call.participants().size()).equals(claim.attribute("members"))
-                && (claim.attribute("seats") == null
-                        || (String.valueOf(call.seats.snapshot().size()).equals(claim.attribute("seats"))
-                                && String.valueOf(call.seats.waiting().size()).equals(claim.attribute("waiting"))));
+                && String.valueOf(call.seats.snapshot().size()).equals(claim.attribute("seats"))
+                && String.valueOf(call.seats.waiting().size()).equals(claim.attribute("waiting"));
     }
 
     private void pingSilent(HostedCall call) {

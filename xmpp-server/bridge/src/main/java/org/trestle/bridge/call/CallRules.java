@@ -9,7 +9,7 @@ import org.trestle.protocol.xml.Element;
  * The cluster's rules for entering one call.
  *
  * @param admitsUsers whether users who have signed in skip the waiting room
- * @param grants the ways into the space that are open; null if the node runs an earlier release, which names none
+ * @param grants the ways into the space that are open
  * @param keptGrants the replaced grants that keep their seats, and admit nobody new
  * @param revokedSeats the nicknames of the seats that end although others share their grant
  */
@@ -17,19 +17,18 @@ record CallRules(
         boolean locked,
         boolean waitingRoom,
         boolean admitsUsers,
-        @Nullable List<String> grants,
+        List<String> grants,
         List<String> keptGrants,
         List<String> revokedSeats) {
-    static final CallRules OPEN = new CallRules(false, false, false, null, List.of(), List.of());
+    static final CallRules OPEN = new CallRules(false, false, false, List.of(), List.of(), List.of());
 
     /** Reads the {@code <call/>} element of a node's answer. */
     static CallRules of(Element claim) {
-        String grants = claim.attribute("grants");
         return new CallRules(
                 "true".equals(claim.attribute("locked")),
                 "true".equals(claim.attribute("waiting-room")),
                 "true".equals(claim.attribute("admit-users")),
-                grants == null ? null : words(grants),
+                words(claim.attribute("grants")),
                 words(claim.attribute("kept-grants")),
                 words(claim.attribute("revoked-seats")));
     }
@@ -43,9 +42,9 @@ record CallRules(
         return (accepts(grant) || keptGrants.contains(grant)) && !revokedSeats.contains(nickname);
     }
 
-    /** Returns whether an admission from this grant is still valid. A node of an earlier release issues empty grants. */
+    /** Returns whether an admission from this grant is still valid. A seat in an old row may have an empty grant. */
     boolean accepts(String grant) {
-        return grants == null || grant.isEmpty() || grants.contains(grant);
+        return grant.isEmpty() || grants.contains(grant);
     }
 
     /** Returns whether the holder of a ticket must wait for a moderator, unless it owns the space. */

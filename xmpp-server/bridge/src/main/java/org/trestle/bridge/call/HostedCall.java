@@ -33,7 +33,7 @@ public final class HostedCall {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
     private static final int MAX_REMEMBERED_ENTRIES = 100;
 
-    /** What a page may use beyond the protocol of earlier releases; see docs/reference/spaces-protocol.md. */
+    /** The optional parts of the protocol that a page may use; see docs/reference/spaces-protocol.md. */
     private static final String FEATURES = "hosting replacement";
 
     /** Why a session has ended, with the status code of XEP-0045 section 15.6 and the element that names the cause. */

@@ -52,9 +52,8 @@ final class InvitationHandler {
         Element nameOnly = null;
         for (Element each : state.children()) {
             if (each.is("invitation", CallProtocol.NAMESPACE)) {
-                // A node of version 1.1.0 sends one invitation, without this attribute.
                 String grants = each.attribute("grants");
-                if (grants == null || List.of(grants.split(" ", -1)).contains(grant)) {
+                if (grants != null && List.of(grants.split(" ", -1)).contains(grant)) {
                     return each;
                 }
                 nameOnly = Element.of("invitation", CallProtocol.NAMESPACE)

@@ -217,19 +217,6 @@ final class CallStanzaHandlerTest {
     }
 
     @Test
-    void withAnOlderNodeTheParticipantsOfALockedCallStillReturn() {
-        call.olderNode = true;
-        call.heartbeat();
-        call.join("owner");
-        call.iq("owner", "", moderate("lock", ""));
-        call.heartbeat();
-        assertEquals("not-allowed", condition(call.join("dan")));
-        assertEquals("none", condition(call.presence("bob", "Bob", call.ticket("bob", Kind.REENTRY))));
-        call.leave("bob");
-        assertEquals("not-allowed", condition(call.presence("bob", "Bob", call.ticket("bob", Kind.REENTRY))));
-    }
-
-    @Test
     void outsidersCannotReachParticipants() {
         call.join("owner");
         assertEquals("not-acceptable", condition(call.iq("eve", "owner", OFFER)));

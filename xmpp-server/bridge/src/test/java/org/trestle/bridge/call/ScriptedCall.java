@@ -40,9 +40,6 @@ final class ScriptedCall implements BridgeClusterLink {
     long backlogBytes;
     DomainJid server = DomainJid.of("example.com");
 
-    /** Whether the node runs a release that knows neither seats nor {@code <state/>}. */
-    boolean olderNode;
-
     private boolean locked;
 
     private final List<Stanza> sent = new ArrayList<>();
@@ -176,13 +173,8 @@ final class ScriptedCall implements BridgeClusterLink {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));
         }
         instance = Objects.requireNonNullElse(request.attribute("instance"), instance);
-        if (olderNode && (request.name().equals("state") || request.child("seats", CallProtocol.NAMESPACE) != null)) {
-            Element error =
-                    StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE).element();
-            return CompletableFuture.completedFuture(Iq.of(Iq.Type.ERROR, null, domain(), "1", error));
-        }
         locked = request.attribute("locked") == null ? locked : "true".equals(request.attribute("locked"));
-        String more = olderNode ? "" : " waiting-room='" + waitingRoom + "' waiting='0' seats='0' grants=''";
+        String more = " waiting-room='" + waitingRoom + "' waiting='0' seats='0' grants=''";
         Element claims = Element.parse("<" + request.name() + NS + " time='" + now().toEpochMilli() + "'>"
                 + (claimed ? "<call id='call' locked='" + locked + "' members='0'" + more + "/>" : "") + "</"
                 + request.name() + ">");

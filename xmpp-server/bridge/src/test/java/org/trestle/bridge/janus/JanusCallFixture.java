@@ -91,7 +91,9 @@ final class JanusCallFixture implements BridgeClusterLink {
                 user,
                 user.equals("owner"),
                 NOW.plus(Duration.ofHours(1)),
-                feed(user));
+                feed(user),
+                "link",
+                user);
         Element proof = Element.of("ticket", CallProtocol.NAMESPACE)
                 .text(ticket.sign(SECRET))
                 .build();
@@ -205,7 +207,7 @@ final class JanusCallFixture implements BridgeClusterLink {
         String content = switch (request.name()) {
             case "services" -> services;
             case "credentials" -> "<service type='turn' host='h' username='" + from + "' password='own'/>";
-            default -> "<call id='call' locked='false' members='0'/>";
+            default -> "<call id='call' locked='false' members='0' waiting='0' seats='0' grants='link'/>";
         };
         Element answer = Element.parse("<" + request.name() + " xmlns='" + request.namespace() + "' time='"
                 + NOW.toEpochMilli() + "'>" + content + "</" + request.name() + ">");

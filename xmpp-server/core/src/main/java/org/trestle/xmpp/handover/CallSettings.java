@@ -471,7 +471,7 @@ final class CallSettings {
         writeTexts(out, recreatedOn);
     }
 
-    /** Release 1.5 ignores these fields, and drops them when it writes the row. A room then waits as in that release. */
+    /** These fields are absent in old rows. */
     void writeHints(DataOutputStream out) throws IOException {
         out.writeBoolean(isTemporary);
         writeTexts(out, formerOwners);

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -61,6 +62,10 @@ final class CallBridgeRequestHandler {
     private static final Pattern COUNT = Pattern.compile("[0-9]{1,3}");
     private static final Pattern TEXT = Pattern.compile("\\P{Cc}{1,1100}");
 
+    private static final StanzaError TOO_OLD = StanzaError.of(
+            Condition.NOT_ALLOWED,
+            "this call bridge is too old for the cluster; upgrade it to the release of the nodes, and restart it");
+
     private final Cluster cluster;
     private final Timers timers;
     private final ComponentNames components;
@@ -69,6 +74,9 @@ final class CallBridgeRequestHandler {
     private final LiveCallStore calls;
     private final GuestPolicyStore policy;
     private final BridgeHeartbeatMonitor heartbeats;
+
+    /** The processes that have sent a report without seats, by domain. A bridge logs only the refusals of its heartbeats. */
+    private final Map<String, String> outdatedInstances = new ConcurrentHashMap<>();
 
     CallBridgeRequestHandler(FeatureServices services, SecureRandom random) {
         this.cluster = services.cluster();
@@ -97,6 +105,11 @@ final class CallBridgeRequestHandler {
                     new Placement(Objects.requireNonNullElse(element.attribute("site"), ""), false).site(),
                     element.attribute("warning") == null ? "" : attribute(element, "warning", TEXT),
                     secretFingerprints.apply(domain));
+            if (host.instance().equals(outdatedInstances.get(domain))) {
+                request.refuse(TOO_OLD);
+                return;
+            }
+            outdatedInstances.remove(domain);
             Set<String> running = new HashSet<>();
             for (Element call : children(element, "call", CallProtocol.MAX_CALLS_PER_BRIDGE)) {
                 running.add(attribute(call, "id", WORD));
@@ -265,18 +278,28 @@ final class CallBridgeRequestHandler {
                                 "on".equals(member.attribute("video")))));
             }
             Element list = report.child("seats", CallProtocol.NAMESPACE);
-            List<Seat> seats = list == null
-                    ? null
-                    : children(list, "seat", Seat.MAX_PER_CALL).stream()
-                            .map(Seat::of)
-                            .toList();
-            int waiting = list == null ? 0 : Integer.parseInt(attribute(list, "waiting", COUNT));
+            if (list == null) {
+                refuseOutdated(request, domain);
+                return;
+            }
+            List<Seat> seats = children(list, "seat", Seat.MAX_PER_CALL).stream()
+                    .map(Seat::of)
+                    .toList();
+            int waiting = Integer.parseInt(attribute(list, "waiting", COUNT));
             update(
                     request,
                     domain,
                     call -> call.withMembers(members, timers.now())
                             .withSeating(call.seating().withSeats(seats, waiting), timers.now()));
         });
+    }
+
+    private void refuseOutdated(IqRequest request, String domain) {
+        AvailableCallBridge host = calls.hosts().available(domain);
+        if (host != null) {
+            outdatedInstances.put(domain, host.instance());
+        }
+        request.refuse(TOO_OLD);
     }
 
     /** Records that a moderator has switched the lock or the waiting room of a call, has removed an account, or has ended the call. */

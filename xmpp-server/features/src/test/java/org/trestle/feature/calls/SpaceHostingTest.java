@@ -103,7 +103,7 @@ final class SpaceHostingTest {
 
     private static String report(LiveCall call) {
         return "<report" + NS + " space='" + call.space() + "' call='" + call.id()
-                + "'><member account='bob@trestle.test' name='Bob'/></report>";
+                + "'><member account='bob@trestle.test' name='Bob'/><seats waiting='0'/></report>";
     }
 
     @Test
@@ -130,6 +130,16 @@ final class SpaceHostingTest {
         assertEquals(List.of(), hostedBy(first));
         assertEquals("item-not-found", refusal(first, report(call)));
         assertTrue(calls.list().get(0).locked());
+    }
+
+    @Test
+    void aBridgeThatIsTooOldIsRefusedUntilAnotherProcessConnects() throws Exception {
+        String withoutSeats = report(startCall()).replace("<seats waiting='0'/>", "");
+        assertEquals("not-allowed", refusal(first, withoutSeats));
+        String answer = ask(first, HEARTBEAT).content().xml();
+        assertTrue(answer.contains("too old for the cluster; upgrade it"), answer);
+
+        assertEquals("none", refusal(first, HEARTBEAT.replace("instance='i'", "instance='upgraded'")));
     }
 
     @Test
@@ -266,7 +276,7 @@ final class SpaceHostingTest {
         assertEquals("forbidden", refusal(alice, HEARTBEAT));
         assertEquals("forbidden", refusal(alice, report(startCall())));
         assertEquals("bad-request", refusal(first, HEARTBEAT.replace("'6'", "'1000'")));
-        assertEquals("bad-request", refusal(first, "<report" + NS + "/>"));
+        assertEquals("bad-request", refusal(first, "<report" + NS + "><seats waiting='0'/></report>"));
     }
 
     @Test

@@ -24,8 +24,7 @@ import org.trestle.base.io.VersionedEncoding;
  * @param nickname the resource of the participant's JID in the call
  * @param expires the time after which the bridge refuses the ticket
  * @param nonce a random value by which the bridge recognizes a second use
- * @param grant the grant from which the admission came; empty if an earlier release signed the
- *     ticket. This field and the next follow the others in the encoding, so that earlier releases ignore them
+ * @param grant the grant from which the admission came
  * @param network identifies the guest's network, or the signed-in user's account; the waiting room is shared by it
  */
 public record AdmissionTicket(
@@ -51,10 +50,7 @@ public record AdmissionTicket(
     public enum Kind {
         /** Admits a new participant once, unless the call is locked. */
         ENTRY,
-        /**
-         * Like {@link #ENTRY}, for a call with a waiting room. A bridge of an earlier release, which has no waiting room,
-         * does not know this kind and so refuses the ticket.
-         */
+        /** Like {@link #ENTRY}, for a call with a waiting room. */
         WAITING,
         /** Returns a participant to its {@link Seat} once. Without a seat, the participant is a newcomer. */
         REENTRY,
@@ -63,21 +59,6 @@ public record AdmissionTicket(
          * participant can exchange it at any node for a {@link #REENTRY} ticket.
          */
         RECEIPT
-    }
-
-    /** Creates a ticket as earlier releases issue it, without a grant. */
-    public AdmissionTicket(
-            Kind kind,
-            String space,
-            String call,
-            String bridge,
-            String instance,
-            String account,
-            String nickname,
-            boolean owner,
-            Instant expires,
-            String nonce) {
-        this(kind, space, call, bridge, instance, account, nickname, owner, expires, nonce, "", "");
     }
 
     /**
@@ -135,8 +116,8 @@ public record AdmissionTicket(
                             in.readBoolean(),
                             Instant.ofEpochMilli(in.readLong()),
                             in.readUTF(),
-                            in.available() == 0 ? "" : in.readUTF(),
-                            in.available() == 0 ? "" : in.readUTF()));
+                            in.readUTF(),
+                            in.readUTF()));
             String secret = secrets.apply(ticket.bridge());
             return secret != null && MessageDigest.isEqual(signature, signature(payload, secret)) ? ticket : null;
         } catch (IllegalArgumentException malformed) {

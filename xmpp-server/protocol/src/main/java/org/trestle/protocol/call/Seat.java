@@ -13,7 +13,7 @@ import org.trestle.protocol.xml.Element;
  * which the next bridge restores them. A seat outlives its participant's XMPP session, so that a reload keeps it.
  *
  * @param nickname the participant's resource in the call, which only the participant's tickets name
- * @param grant the grant from which the admission came; empty if an earlier release issued it
+ * @param grant the grant from which the admission came; empty in old rows
  * @param muted whether a moderator has muted the participant, who has not unmuted since
  * @param hand the position of the raised hand, where a lower number was raised earlier; 0 if the hand is not raised
  */

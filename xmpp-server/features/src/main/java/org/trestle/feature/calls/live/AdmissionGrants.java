@@ -100,7 +100,8 @@ public record AdmissionGrants(MeetingSpace space, GuestPolicy policy, boolean ad
     public List<Element> invitationsByGrant() {
         List<Element> all = new ArrayList<>();
         if (!space.accessMethods().isEmpty()) {
-            // A bridge of version 1.1.0 shows the first invitation to everybody, so that one has no credentials.
+            // A bridge of 1.1.0 shows the first invitation to everybody, so that one has no credentials.
+            // A node cannot refuse such a bridge, because its requests are the same as today's.
             all.add(restricted(new AdmissionGrants(space, policy, false, false), Stream.empty()));
         }
         space.accessMethods().forEach(method -> all.add(restricted(through(method), grantsOf(method))));

@@ -48,7 +48,7 @@ public record KeptGrants(Map<String, String> successors) {
         return new KeptGrants(next);
     }
 
-    /** These follow the fields of a call that earlier releases read. */
+    /** These are absent in old rows. */
     void write(DataOutputStream out) throws IOException {
         out.writeInt(successors.size());
         for (Map.Entry<String, String> grant : new TreeMap<>(successors).entrySet()) {

@@ -29,7 +29,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
  * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked.
  *     {@code members} cannot serve this purpose, because it is incomplete while the participants rejoin after a
  *     failure.
- * @param seating the admissions, which follow the other fields in the encoding so that earlier releases ignore them
+ * @param seating the admissions, which are absent in old rows
  * @param site the site label of the bridge, which is still needed when that bridge is lost; empty if it has none
  * @param lastSeen the last sign of life, which is the last field of the encoding
  */
@@ -80,8 +80,7 @@ public record LiveCall(
     }
 
     /**
-     * One uninterrupted stay of a participant in the call. The encoding has these values after all other fields, so that
-     * earlier releases ignore them.
+     * One uninterrupted stay of a participant in the call. These values are absent in old rows.
      *
      * @param nickname the nickname of the participant's seat; empty if the bridge has not reported it
      * @param joined when the bridge first reported the participant; {@link #withMembers} sets it

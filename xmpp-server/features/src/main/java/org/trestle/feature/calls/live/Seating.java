@@ -10,7 +10,7 @@ import org.trestle.protocol.call.Seat;
 /**
  * The admissions of a call and the state of its waiting room.
  *
- * @param seats the seats in the order of admission; null if a bridge or node of an earlier release wrote the call last
+ * @param seats the seats in the order of admission; null in old rows
  * @param waiting the number of guests who are connected and wait for admission
  * @param waitingRoom whether a moderator has turned the waiting room on or off; null if the space's setting applies
  * @param kept the replaced grants that keep their seats; {@link LiveCall} encodes them after its other fields
