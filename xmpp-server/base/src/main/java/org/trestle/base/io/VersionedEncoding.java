@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.Collection;
 
 /**
  * The encoding of row values and small inter-node messages: one byte with the format version, followed by the fields.
@@ -76,6 +77,21 @@ public record VersionedEncoding(int version) {
             throw UnreadableDataException.damaged("its format version is " + written + " instead of " + version, null);
         }
         return in;
+    }
+
+    /** Writes the texts, prefixed with their number in four bytes. */
+    public static void writeTexts(DataOutputStream out, Collection<String> texts) throws IOException {
+        out.writeInt(texts.size());
+        for (String text : texts) {
+            out.writeUTF(text);
+        }
+    }
+
+    /** Adds the texts that {@link #writeTexts} has written to a collection. */
+    public static void readTexts(DataInputStream in, Collection<String> texts) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            texts.add(in.readUTF());
+        }
     }
 
     /** Writes a byte array, prefixed with its length in four bytes. */

@@ -21,14 +21,21 @@ import org.trestle.xmpp.placement.Pools;
 /**
  * Identifies the successive instances that have the calls of a bridge. An instance is one session that has held the lease, and all nodes
  * give it the same ID. In a pool, the methods with an address answer from the {@link CallPlacement} of its call. Stateless and thread-safe.
- *
- * @param hasHandover whether a domain belongs to a call bridge with that setting
  */
-public record BridgeInstances(Pools pools, Predicate<String> hasHandover) {
+public final class BridgeInstances {
     /** Stands for a component whose instances are not told apart, and for a connection without a lease. */
     static final String NONE = "";
 
     private static final String ID_PREFIX = "instance/";
+
+    private final Pools pools;
+    private final Predicate<String> hasHandover;
+
+    /** @param hasHandover whether a domain belongs to a call bridge with that setting */
+    BridgeInstances(Pools pools, Predicate<String> hasHandover) {
+        this.pools = pools;
+        this.hasHandover = hasHandover;
+    }
 
     /** Returns whether an ID is that of an instance, and not that of a client's session. */
     public static boolean isInstance(String id) {
@@ -44,6 +51,10 @@ public record BridgeInstances(Pools pools, Predicate<String> hasHandover) {
                 + domain
                 + '/'
                 + CallPlacement.withoutRepetition(instance.substring(ID_PREFIX.length()));
+    }
+
+    Pools pools() {
+        return pools;
     }
 
     private Cluster cluster() {

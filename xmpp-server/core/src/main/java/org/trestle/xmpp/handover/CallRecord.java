@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
@@ -465,7 +466,9 @@ final class CallRecord {
         int added = key.length() + text.length();
         int total = added;
         for (Map.Entry<String, String> each : pending.entrySet()) {
-            total += each.getKey().equals(key) ? 0 : (each.getKey() + each.getValue()).length();
+            if (!each.getKey().equals(key)) {
+                total += each.getKey().length() + each.getValue().length();
+            }
         }
         if (added > CallSettings.MAX_CHARS || total > maxTotalChars) {
             return false;
@@ -526,8 +529,8 @@ final class CallRecord {
             out.writeUTF(each.getKey());
             out.writeUTF(each.getValue());
         }
-        CallSettings.writeTexts(out, accepted);
-        CallSettings.writeTexts(out, refused);
+        VersionedEncoding.writeTexts(out, accepted);
+        VersionedEncoding.writeTexts(out, refused);
         if (hasHome) {
             settings.writeLocation(out);
             out.writeUTF(visited);
@@ -548,8 +551,8 @@ final class CallRecord {
         for (int left = in.readInt(); left > 0; left--) {
             record.pending.put(in.readUTF(), in.readUTF());
         }
-        CallSettings.readTexts(in, record.accepted);
-        CallSettings.readTexts(in, record.refused);
+        VersionedEncoding.readTexts(in, record.accepted);
+        VersionedEncoding.readTexts(in, record.refused);
         record.settings.keeper = CallPlacement.withoutRepetition(record.instance);
         if (in.available() > 0) {
             record.settings.readLocation(in);

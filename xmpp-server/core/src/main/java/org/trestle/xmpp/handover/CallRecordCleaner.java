@@ -77,11 +77,8 @@ record CallRecordCleaner(
         Stream<Lease.Holder> holders = pools.isPool(domain)
                 ? pools.instances(domain).stream().map(PoolInstance::holder)
                 : Stream.ofNullable(call.isOpenAt(instances.holder(call.call)) ? holder : null);
-        List<String> working = holders.filter(
-                        each -> each.since().isBefore(readLimit) && !each.isOverdue() && !each.isUnresponsive())
-                .filter(each -> each.program() != ProgramState.STARTING)
-                .map(each -> each.instance().name())
-                .toList();
+        List<String> working =
+                holders.flatMap(each -> nameIfWorking(each, readLimit)).toList();
         List<String> standbys =
                 lease.standbyInstances().stream().map(Lease.Instance::name).toList();
         call.expireRequests(readLimit);
@@ -100,6 +97,15 @@ record CallRecordCleaner(
                         && seat.knownTo.isEmpty()
                         && seat.changed.isBefore(readLimit)
                         && !hasPresenceIn(call.call, seat));
+    }
+
+    /** Returns the name of an instance that has had its lease since before {@code readLimit}, and whose program works. */
+    private static Stream<String> nameIfWorking(Lease.Holder holder, Instant readLimit) {
+        boolean works = holder.since().isBefore(readLimit)
+                && !holder.isOverdue()
+                && !holder.isUnresponsive()
+                && holder.program() != ProgramState.STARTING;
+        return works ? Stream.of(holder.instance().name()) : Stream.empty();
     }
 
     /** A user whom the bridge has removed may never withdraw its presence. Only the seat then tells {@link CallParticipants} that it has left. */

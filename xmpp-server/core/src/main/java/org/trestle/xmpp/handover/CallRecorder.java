@@ -71,7 +71,7 @@ public final class CallRecorder {
         if (!(stanza instanceof Iq request && request.isRequest())) {
             return stanza;
         }
-        return changesSettings(request) ? ChangeTags.withId(request, idOf(request)) : ChangeTags.escape(request);
+        return changesSettings(request) ? request.withId(idOf(request)) : ChangeTags.escape(request);
     }
 
     /** Returns the ID of the bridge's answer to a change. The handover's own requests are recognized by theirs. */

@@ -4,7 +4,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.protocol.form.DataForm;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Element;
@@ -453,7 +453,8 @@ final class CallSettings {
         out.writeBoolean(hasGaps);
         out.writeBoolean(isUnlocked);
         out.writeUTF(editor);
-        writeTexts(out, fields.values().stream().map(Element::toString).toList());
+        VersionedEncoding.writeTexts(
+                out, fields.values().stream().map(Element::toString).toList());
         out.writeInt(affiliations.size());
         for (Map.Entry<String, String> each : affiliations.entrySet()) {
             out.writeUTF(each.getKey());
@@ -468,13 +469,13 @@ final class CallSettings {
         out.writeUTF(keeperName);
         out.writeUTF(joinPassword);
         out.writeBoolean(outlastsCalls);
-        writeTexts(out, recreatedOn);
+        VersionedEncoding.writeTexts(out, recreatedOn);
     }
 
     /** These fields are absent in old rows. */
     void writeHints(DataOutputStream out) throws IOException {
         out.writeBoolean(isTemporary);
-        writeTexts(out, formerOwners);
+        VersionedEncoding.writeTexts(out, formerOwners);
         out.writeUTF(inquirer);
         if (lacksOnlyMembers) {
             out.writeBoolean(true);
@@ -483,22 +484,9 @@ final class CallSettings {
 
     void readHints(DataInputStream in) throws IOException {
         isTemporary = in.readBoolean();
-        readTexts(in, formerOwners);
+        VersionedEncoding.readTexts(in, formerOwners);
         inquirer = in.readUTF();
         lacksOnlyMembers = in.available() > 0 && in.readBoolean();
-    }
-
-    static void writeTexts(DataOutputStream out, Collection<String> texts) throws IOException {
-        out.writeInt(texts.size());
-        for (String text : texts) {
-            out.writeUTF(text);
-        }
-    }
-
-    static void readTexts(DataInputStream in, Collection<String> texts) throws IOException {
-        for (int left = in.readInt(); left > 0; left--) {
-            texts.add(in.readUTF());
-        }
     }
 
     void readLocation(DataInputStream in) throws IOException {
@@ -506,7 +494,7 @@ final class CallSettings {
         keeperName = in.readUTF();
         joinPassword = in.readUTF();
         outlastsCalls = in.readBoolean();
-        readTexts(in, recreatedOn);
+        VersionedEncoding.readTexts(in, recreatedOn);
     }
 
     static CallSettings read(DataInputStream in) throws IOException {

@@ -9,7 +9,7 @@ import org.trestle.protocol.stanza.Stanza;
  * could otherwise pass for the acceptance of a refused change. The bridge gets the ID behind a digest of the change, and the user
  * never sees that tag.
  */
-public final class ChangeTags {
+final class ChangeTags {
     private static final String PREFIX = "change-";
     private static final int DIGEST_CHARS = 32;
     private static final int TAG_CHARS = PREFIX.length() + DIGEST_CHARS + 1;
@@ -23,18 +23,14 @@ public final class ChangeTags {
 
     /** Gives another request a tag of its own if its ID imitates one. */
     static Iq escape(Iq request) {
-        return isTagged(request.id()) ? withId(request, tagOf("") + request.id()) : request;
+        return isTagged(request.id()) ? request.withId(tagOf("") + request.id()) : request;
     }
 
     /** Returns a stanza of the bridge as its recipient must get it. */
     static Stanza remove(Stanza stanza) {
         return stanza instanceof Iq answer && !answer.isRequest() && isTagged(answer.id())
-                ? withId(answer, answer.id().substring(TAG_CHARS))
+                ? answer.withId(answer.id().substring(TAG_CHARS))
                 : stanza;
-    }
-
-    public static Iq withId(Iq iq, String id) {
-        return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
     }
 
     private static String tagOf(String content) {

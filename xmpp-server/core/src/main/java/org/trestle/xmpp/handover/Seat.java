@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Set;
 import java.util.TreeSet;
+import org.trestle.base.io.VersionedEncoding;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.lease.Lease;
 
@@ -132,7 +133,7 @@ final class Seat {
         out.writeUTF(refusedBy);
         out.writeUTF(outcome.name());
         out.writeUTF(outcomeInstance);
-        CallSettings.writeTexts(out, knownTo);
+        VersionedEncoding.writeTexts(out, knownTo);
     }
 
     static Seat read(DataInputStream in) throws IOException {
@@ -152,7 +153,7 @@ final class Seat {
         seat.refusedBy = in.readUTF();
         seat.outcome = HandoverOutcome.valueOf(in.readUTF());
         seat.outcomeInstance = in.readUTF();
-        CallSettings.readTexts(in, seat.knownTo);
+        VersionedEncoding.readTexts(in, seat.knownTo);
         return seat;
     }
 }

@@ -3,7 +3,9 @@ package org.trestle.xmpp.placement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.BridgeDrains;
@@ -28,6 +30,8 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
 
     /** The leases of a pool, including those of instances that have gone. */
     public static final int MAX_LEASES = 4 * MAX_INSTANCES;
+
+    public static final int MAX_CHANGES_PER_BATCH = 1000;
 
     /** Creates the view for callers that ask only about the addresses of components. */
     public static Pools of(Cluster cluster, CallBridges bridges, Timers timers) {
@@ -120,6 +124,20 @@ public record Pools(Cluster cluster, ConnectorLeases leases, Predicate<String> i
 
     public CompletionStage<?> setState(CallPlacement placement, CallPlacement.State state) {
         return placements().replace(placement.call(), placement, placement.in(state, now()));
+    }
+
+    /** Commits the changes of up to {@link #MAX_CHANGES_PER_BATCH} subjects in one batch. The function returns null for no change. */
+    public <T> CompletionStage<?> changeInBatch(List<T> subjects, Function<T, @Nullable CompletionStage<?>> change) {
+        List<CompletableFuture<?>> commits = new ArrayList<>();
+        cluster.tables().batch(() -> {
+            for (T each : subjects) {
+                CompletionStage<?> commit = commits.size() < MAX_CHANGES_PER_BATCH ? change.apply(each) : null;
+                if (commit != null) {
+                    commits.add(commit.toCompletableFuture());
+                }
+            }
+        });
+        return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
     }
 
     public boolean isDraining(CallPlacement placement) {

@@ -1,5 +1,7 @@
 package org.trestle.xmpp.pool;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.hash.Hashing;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
@@ -52,9 +54,9 @@ public final class CallPlacer implements AutoCloseable {
     private final Map<Jid, Charge> charges = new HashMap<>();
 
     /** For each session, its placements and, separately, those of them that are not idle together with this node's reservations. */
-    private final Map<String, Long> placementCounts = new HashMap<>();
+    private final Multiset<String> placementCounts = HashMultiset.create();
 
-    private final Map<String, Long> loads = new HashMap<>();
+    private final Multiset<String> loads = HashMultiset.create();
 
     /** The placements that this node is committing. */
     private final Map<Jid, CompletableFuture<?>> pending = new HashMap<>();
@@ -76,8 +78,8 @@ public final class CallPlacer implements AutoCloseable {
 
     private void update(Jid call, @Nullable CallPlacement now) {
         synchronized (lock) {
-            count(now == null ? known.remove(call) : known.put(call, now), -1);
-            count(now, 1);
+            remove(now == null ? known.remove(call) : known.put(call, now));
+            add(now);
             Charge charge = charges.get(call);
             if (charge != null && (now == null || (charge.isForGuest && now.state() == State.RUNNING))) {
                 charges.remove(call);
@@ -86,17 +88,28 @@ public final class CallPlacer implements AutoCloseable {
         }
     }
 
-    private void count(@Nullable CallPlacement placement, int change) {
+    private void add(@Nullable CallPlacement placement) {
         if (placement != null) {
-            HomeBudget.add(placementCounts, placement.session(), change);
-            HomeBudget.add(loads, placement.session(), placement.state() == State.IDLE ? 0 : change);
+            placementCounts.add(placement.session());
+            loads.add(placement.session(), loadOf(placement));
         }
+    }
+
+    private void remove(@Nullable CallPlacement placement) {
+        if (placement != null) {
+            placementCounts.remove(placement.session());
+            loads.remove(placement.session(), loadOf(placement));
+        }
+    }
+
+    private static int loadOf(CallPlacement placement) {
+        return placement.state() == State.IDLE ? 0 : 1;
     }
 
     /** Returns the sessions that have placements. */
     List<String> owners() {
         synchronized (lock) {
-            return placementCounts.keySet().stream().sorted().toList();
+            return placementCounts.elementSet().stream().sorted().toList();
         }
     }
 
@@ -107,13 +120,15 @@ public final class CallPlacer implements AutoCloseable {
 
         private Reservation(PoolInstance instance) {
             this.instance = instance;
-            HomeBudget.add(loads, instance.session(), 1);
+            loads.add(instance.session());
         }
 
         void release() {
             synchronized (lock) {
-                HomeBudget.add(loads, instance.session(), isReleased ? 0 : -1);
-                isReleased = true;
+                if (!isReleased) {
+                    isReleased = true;
+                    loads.remove(instance.session());
+                }
             }
         }
     }
@@ -135,7 +150,7 @@ public final class CallPlacer implements AutoCloseable {
             // Nodes that place different calls at once must not all prefer the same one of two equal instances.
             PoolInstance chosen = rule.apply(instances.stream()
                     .sorted(affinityTo(call))
-                    .map(each -> each.withCalls(loads.getOrDefault(each.session(), 0L), penaltyOf(each, caller, pool)))
+                    .map(each -> each.withCalls(loads.count(each.session()), penaltyOf(each, caller, pool)))
                     .toList());
             return chosen == null ? null : new Reservation(chosen);
         }

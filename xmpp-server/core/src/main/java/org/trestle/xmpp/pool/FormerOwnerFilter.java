@@ -16,10 +16,15 @@ import org.trestle.xmpp.route.bus.Envelope;
  * Detects the duplicates that a call's new owner cannot know. A sender that resumes while its call moves replays stanzas that the former
  * owner may have handled, so the node with that owner's connection is asked first. Thread-safe.
  */
-record FormerOwnerFilter(Pools pools, Endpoints endpoints) {
+final class FormerOwnerFilter {
     private static final String SUBJECT = "pool-arrived";
 
-    FormerOwnerFilter {
+    private final Pools pools;
+    private final Endpoints endpoints;
+
+    FormerOwnerFilter(Pools pools, Endpoints endpoints) {
+        this.pools = pools;
+        this.endpoints = endpoints;
         pools.cluster().rpc().register(SUBJECT, this::answer);
     }
 

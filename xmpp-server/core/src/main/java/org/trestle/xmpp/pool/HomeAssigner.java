@@ -219,10 +219,13 @@ public final class HomeAssigner implements AutoCloseable {
         List<PoolInstance> others = instances.stream()
                 .filter(each -> each.acceptsCalls() && (home == null || !home.hasFailedOn(each.name())))
                 .toList();
+        if (others.isEmpty()) {
+            return instances;
+        }
         String keeperName = rooms.keeperOf(address);
         List<PoolInstance> keeper =
                 others.stream().filter(each -> each.name().equals(keeperName)).toList();
-        return !keeper.isEmpty() ? keeper : others.isEmpty() ? instances : others;
+        return keeper.isEmpty() ? others : keeper;
     }
 
     /** Returns the instances on which a guest's admission may begin a call at an address. */
@@ -249,9 +252,9 @@ public final class HomeAssigner implements AutoCloseable {
             return null;
         }
         // An instance that lacks the room has got no join, so nobody can be waiting there.
-        if (rooms.needsRestoration(call, placement.session())
-                ? handover.hasBegun(call)
-                : !handover.isVacantFor(call, caller)) {
+        boolean lacksRoom = rooms.needsRestoration(call, placement.session());
+        boolean isOccupied = lacksRoom ? handover.hasBegun(call) : !handover.isVacantFor(call, caller);
+        if (isOccupied) {
             return null;
         }
         List<PoolInstance> others = pools.instances(call.domain()).stream()
@@ -335,7 +338,8 @@ public final class HomeAssigner implements AutoCloseable {
         }
         Principal payer = priorities.principal(Objects.requireNonNull(stanza.to()));
         AddressHome next = moved(address, home, sender.name(), Standing.ACCEPTED, payer);
-        if (rings ? placer.hasRoom(payer) : use.needsPlacement() && placer.hasSpareRoom(payer)) {
+        boolean getsPlacement = rings ? placer.hasRoom(payer) : use.needsPlacement() && placer.hasSpareRoom(payer);
+        if (getsPlacement) {
             return placer.place(address, placer.reserve(sender), State.RUNNING, payer, next);
         }
         if (home != null && isOwn && home.standing() != Standing.QUERIED) {
@@ -378,10 +382,8 @@ public final class HomeAssigner implements AutoCloseable {
 
     /** Deletes the homes that exceed the budget or belong to no pool, in the domains that match. */
     CompletionStage<?> forgetExcess(Predicate<String> isResponsible) {
-        return PoolMaintainer.change(
-                pools,
-                budget.excess(),
-                each -> isResponsible.test(each.address().domain()) ? homes.deleteIfIdle(each) : null);
+        return pools.changeInBatch(
+                budget.excess(), each -> isResponsible.test(each.address().domain()) ? homes.deleteIfIdle(each) : null);
     }
 
     @Override

@@ -84,7 +84,7 @@ final class HomeBudget implements AutoCloseable {
         }
     }
 
-    static <K> void add(Map<K, Long> sums, K key, long change) {
+    private static <K> void add(Map<K, Long> sums, K key, long change) {
         if (sums.merge(key, change, Long::sum) == 0) {
             sums.remove(key);
         }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.placement.Pools;
 
 /** Sends the server's own IQ requests to one instance of a pool, through the node with its connection. Thread-safe. */
-public record InstanceRequests(Pools pools, Endpoints endpoints, LocalRequester requester) {
+public final class InstanceRequests {
     private static final String SUBJECT = "pool-request";
 
     /** Sends a request over a connection on this node. The stage fails if no answer arrives in time. */
@@ -22,7 +22,14 @@ public record InstanceRequests(Pools pools, Endpoints endpoints, LocalRequester 
         CompletionStage<Iq> send(Endpoint connection, Iq.Type type, Element content);
     }
 
-    public InstanceRequests {
+    private final Pools pools;
+    private final Endpoints endpoints;
+    private final LocalRequester requester;
+
+    public InstanceRequests(Pools pools, Endpoints endpoints, LocalRequester requester) {
+        this.pools = pools;
+        this.endpoints = endpoints;
+        this.requester = requester;
         pools.cluster().rpc().register(SUBJECT, this::answer);
     }
 

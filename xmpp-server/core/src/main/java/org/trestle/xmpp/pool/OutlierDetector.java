@@ -114,8 +114,10 @@ public final class OutlierDetector implements AutoCloseable {
     @Nullable
     CompletionStage<?> onSent(Stanza stanza, Jid call, String session) {
         Attempt attempt = attempts.get(call);
-        boolean isAnswer = attempt != null && attempt.session.equals(session) && answers(stanza, attempt);
-        if (attempt == null || !isAnswer || !attempts.remove(call, attempt)) {
+        if (attempt == null
+                || !attempt.session.equals(session)
+                || !answers(stanza, attempt)
+                || !attempts.remove(call, attempt)) {
             return null;
         }
         if (AddressUse.isFailure(stanza)) {

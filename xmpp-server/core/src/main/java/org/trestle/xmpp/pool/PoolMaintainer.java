@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,6 @@ public final class PoolMaintainer implements AutoCloseable {
     /** The time for the stanzas that are in flight between the nodes, before and after a moving call's owner has caught up. */
     private static final Duration IN_FLIGHT_TIME = Duration.ofMillis(100);
 
-    private static final int MAX_CHANGES_PER_STEP = 1000;
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final Pools pools;
@@ -159,21 +157,6 @@ public final class PoolMaintainer implements AutoCloseable {
                 .thenCompose(applied -> Retry.pause(timers, pause));
     }
 
-    /** Commits the changes of up to {@link #MAX_CHANGES_PER_STEP} subjects in one batch. */
-    static <T> CompletionStage<?> change(
-            Pools pools, List<T> subjects, Function<T, @Nullable CompletionStage<?>> change) {
-        List<CompletableFuture<?>> commits = new ArrayList<>();
-        pools.cluster().tables().batch(() -> {
-            for (T each : subjects) {
-                CompletionStage<?> commit = commits.size() < MAX_CHANGES_PER_STEP ? change.apply(each) : null;
-                if (commit != null) {
-                    commits.add(commit.toCompletableFuture());
-                }
-            }
-        });
-        return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
-    }
-
     /** Gives a holder the kind of lease that its bridge's setting requires now. It keeps its stream and its calls. */
     private void followSetting(String address, Lease lease) {
         Lease.Holder holder = lease.holder();
@@ -196,8 +179,8 @@ public final class PoolMaintainer implements AutoCloseable {
                 .map(call -> CallPlacement.on(holder, call, State.RUNNING, timers.now()))
                 .toList();
         String address = LeaseAddress.inPool(domain, holder.instance().name());
-        return change(pools, missing, each -> placements.replace(each.call(), null, each))
-                .thenCompose(placed -> missing.size() > MAX_CHANGES_PER_STEP
+        return pools.changeInBatch(missing, each -> placements.replace(each.call(), null, each))
+                .thenCompose(placed -> missing.size() > Pools.MAX_CHANGES_PER_BATCH
                         ? CompletableFuture.completedFuture(null)
                         : pools.leases().transfer(domain, address).thenAccept(transferred -> {}));
     }
@@ -218,7 +201,7 @@ public final class PoolMaintainer implements AutoCloseable {
         CallParticipants participants = CallParticipants.of(cluster, domain);
         List<PoolInstance> instances = pools.instances(domain);
         Instant now = timers.now();
-        return change(pools, lost, each -> {
+        return pools.changeInBatch(lost, each -> {
             if (participants.direct().contains(each.call())) {
                 return handover.endDirectSessions(each.call()); // The next tick decides about the rest of the call.
             }
@@ -250,7 +233,7 @@ public final class PoolMaintainer implements AutoCloseable {
         Set<Jid> immovable = leaving.isEmpty()
                 ? Set.of()
                 : CallParticipants.of(cluster, domain).direct();
-        CompletionStage<?> marked = change(pools, all, each -> {
+        CompletionStage<?> marked = pools.changeInBatch(all, each -> {
             State next = sessions.contains(each.session()) && !immovable.contains(each.call())
                     ? State.MOVING
                     : State.RUNNING;
@@ -291,7 +274,7 @@ public final class PoolMaintainer implements AutoCloseable {
                     Instant now = timers.now();
                     Set<Jid> immovable = CallParticipants.of(cluster, domain).direct();
                     moving.removeIf(each -> immovable.contains(each.call()));
-                    return change(pools, moving, each -> passOn(each, targets, now))
+                    return pools.changeInBatch(moving, each -> passOn(each, targets, now))
                             .thenAccept(moved -> {});
                 }));
     }
@@ -303,13 +286,13 @@ public final class PoolMaintainer implements AutoCloseable {
     private CompletionStage<?> endIdleCalls(String domain) {
         List<CallPlacement> all = placements.all(domain);
         if (!pools.isPool(domain)) {
-            return change(pools, all, each -> placements.replace(each.call(), each, null));
+            return pools.changeInBatch(all, each -> placements.replace(each.call(), each, null));
         }
         CallParticipants participants = CallParticipants.of(cluster, domain);
         Map<String, PoolInstance> owners = new HashMap<>();
         pools.instances(domain).forEach(each -> owners.put(each.session(), each));
         Instant now = timers.now();
-        return change(pools, all, each -> {
+        return pools.changeInBatch(all, each -> {
             PoolInstance owner = owners.get(each.session());
             CallPlacement next = owner == null ? each : afterCount(each, owner, participants, now);
             if (next == null) {

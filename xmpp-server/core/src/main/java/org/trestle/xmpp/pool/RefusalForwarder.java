@@ -17,10 +17,17 @@ import org.trestle.xmpp.placement.Pools;
  * Reports an instance's refusal of a join or a Jingle session to the node that has delivered the request. A connector can send and receive
  * through different nodes, and the refusal can arrive before the log shows its request. Thread-safe.
  */
-record RefusalForwarder(Pools pools, CallRecorder recorder, OutlierDetector outliers) {
+final class RefusalForwarder {
     private static final String SUBJECT = "pool-refusal";
 
-    RefusalForwarder {
+    private final Pools pools;
+    private final CallRecorder recorder;
+    private final OutlierDetector outliers;
+
+    RefusalForwarder(Pools pools, CallRecorder recorder, OutlierDetector outliers) {
+        this.pools = pools;
+        this.recorder = recorder;
+        this.outliers = outliers;
         pools.cluster().rpc().register(SUBJECT, this::answer);
     }
 

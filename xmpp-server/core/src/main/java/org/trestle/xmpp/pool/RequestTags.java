@@ -3,7 +3,6 @@ package org.trestle.xmpp.pool;
 import java.util.HexFormat;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.xmpp.handover.ChangeTags;
 
 /**
  * Returns the answer to an IQ request to the instance of a pool that has asked. A request from one of the instance's calls needs no
@@ -20,7 +19,7 @@ final class RequestTags {
     }
 
     static Iq add(String session, Iq request) {
-        return ChangeTags.withId(request, tagOf(session) + request.id());
+        return request.withId(tagOf(session) + request.id());
     }
 
     static boolean mayBeTaggedAnswer(Stanza stanza) {
@@ -37,7 +36,7 @@ final class RequestTags {
     /** Returns a stanza as the program of this session must receive it. */
     static Stanza remove(Stanza stanza, String session) {
         return stanza instanceof Iq answer && isAnswerFor(answer, session)
-                ? ChangeTags.withId(answer, answer.id().substring(tagOf(session).length()))
+                ? answer.withId(answer.id().substring(tagOf(session).length()))
                 : stanza;
     }
 }

@@ -148,7 +148,7 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
             return;
         }
         Stanza packed = stanza.withFrom(alias).withTo(installation.focus().withResource(focus.resource()));
-        router.route(conference ? withId((Iq) packed, REQUEST_ID_PREFIX + ((Iq) packed).id()) : packed, source);
+        router.route(conference ? ((Iq) packed).withId(REQUEST_ID_PREFIX + ((Iq) packed).id()) : packed, source);
     }
 
     private void forwardToClient(
@@ -159,7 +159,7 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
         }
         Stanza unpacked = stanza.withFrom(Jid.of(installation.alias())).withTo(client);
         if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(REQUEST_ID_PREFIX)) {
-            Iq known = withId(iq, iq.id().substring(REQUEST_ID_PREFIX.length()));
+            Iq known = iq.withId(iq.id().substring(REQUEST_ID_PREFIX.length()));
             answerConferenceRequest(installation, known, client, source);
         } else {
             router.route(unpacked, source);
@@ -225,10 +225,6 @@ final class JicofoAddressProxy implements ServiceDomainStanzaHandler {
                 .attribute("focusjid", installation.focus().toString())
                 .build();
         return Iq.of(Iq.Type.RESULT, Jid.of(installation.alias()), request.from(), request.id(), conference);
-    }
-
-    private static Iq withId(Iq iq, String id) {
-        return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
     }
 
     private void refuse(Stanza stanza, StanzaError reason) {

@@ -74,6 +74,10 @@ public record Iq(
         return new Iq(type, to, from, id, lang, content);
     }
 
+    public Iq withId(String id) {
+        return new Iq(type, to, from, id, lang, content);
+    }
+
     @Override
     public Iq withTo(@Nullable Jid to) {
         return new Iq(type, to, from, id, lang, content);
