@@ -29,8 +29,8 @@ import org.trestle.admin.web.api.WebCommandExecutor;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.feature.apiv1.ApiV1Route;
+import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
-import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.operations.web.TestHttpServer;
@@ -117,7 +117,7 @@ final class ApiV1SpacesTest {
 
     private void connectBridge() {
         node.connected("cb1.example.com");
-        services.calls().hosts().register(new AvailableCallBridge("cb1.example.com", "1", "node", "mesh", 6));
+        services.calls().hosts().register(BridgeReports.host("cb1.example.com", "1", "node", "mesh", 6));
     }
 
     @Test
@@ -339,8 +339,8 @@ final class ApiV1SpacesTest {
                 "1 Board " + space,
                 read(CALLS + "?coSpaceFilter=" + space, "concat(/*/@total, ' ', //name, ' ', //coSpace)"));
 
-        LiveCall.Member alice = new LiveCall.Member("alice@example.com", "Alice", false);
-        LiveCall.Member bob = new LiveCall.Member("bob@example.com", "Bob", false);
+        LiveCall.Member alice = BridgeReports.member("alice@example.com", "Alice", false);
+        LiveCall.Member bob = BridgeReports.member("bob@example.com", "Bob", false);
         services.calls()
                 .update(
                         Objects.requireNonNull(services.calls().inSpace(space)),

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
-import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.live.ParticipantControl;
@@ -24,12 +24,12 @@ final class FakeCalls {
         LiveCallStore calls = services.calls();
         node.connected("cb1.example.com");
         calls.hosts()
-                .register(new AvailableCallBridge("cb1.example.com", "1", "node", "mesh", 6))
+                .register(BridgeReports.host("cb1.example.com", "1", "node", "mesh", 6))
                 .toCompletableFuture()
                 .join();
         List<LiveCall.Member> members = List.of(
-                new LiveCall.Member("alice@example.com", "Alice", true),
-                new LiveCall.Member("guest004711004711@example.com", "Zoë \u001b[31m<b>", false));
+                BridgeReports.member("alice@example.com", "Alice", true),
+                BridgeReports.member("guest004711004711@example.com", "Zoë \u001b[31m<b>", false));
         for (MeetingSpace space : services.spaces().list()) {
             calls.start(space.id())
                     .thenCompose(call -> calls.update(
@@ -45,7 +45,7 @@ final class FakeCalls {
     static void addSecondHost(FakeNode node) {
         LiveCallStore calls = node.spaces().calls();
         calls.hosts()
-                .register(new AvailableCallBridge("cb2.example.com", "2", "node", "mesh", 6))
+                .register(BridgeReports.host("cb2.example.com", "2", "node", "mesh", 6))
                 .toCompletableFuture()
                 .join();
         node.cluster()

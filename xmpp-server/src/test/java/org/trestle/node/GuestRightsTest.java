@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Account;
+import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -120,7 +121,7 @@ final class GuestRightsTest {
         FakeCalls.start(node);
         LiveCallStore calls = node.spaces().calls();
         List<LiveCall.Member> members = Stream.of(ALICE, GUEST, other)
-                .map(jid -> new LiveCall.Member(jid, "Name", !jid.equals(other)))
+                .map(jid -> BridgeReports.member(jid, "Name", !jid.equals(other)))
                 .toList();
         await(calls.update(calls.inSpace(space().id()), call -> call.withMembers(members, Instant.now())));
 

@@ -32,11 +32,11 @@ import org.junit.jupiter.api.Timeout;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Change;
+import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.admin.MeetingSpaceAndCallStores;
 import org.trestle.feature.calls.history.CallHistoryCommands;
 import org.trestle.feature.calls.history.CallHistoryStore;
 import org.trestle.feature.calls.history.CallHistoryTasks;
-import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.MeetingSpace;
@@ -86,9 +86,7 @@ final class CallHistoryTest {
                         Map.of(MeetingSpaceField.NAME, "Board", MeetingSpaceField.CDR_TAG, "finance"),
                         MeetingSpaceStore.Generate.NOTHING));
         cluster.node(1).component("cb1");
-        await(stores.calls()
-                .hosts()
-                .register(new AvailableCallBridge("cb1." + TestCluster.DOMAIN, "i", "node", "mesh", 6)));
+        await(stores.calls().hosts().register(BridgeReports.host("cb1." + TestCluster.DOMAIN, "i", "node", "mesh", 6)));
     }
 
     @AfterEach

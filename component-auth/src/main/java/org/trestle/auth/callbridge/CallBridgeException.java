@@ -9,10 +9,6 @@ public final class CallBridgeException extends Exception implements CategorizedF
 
     private final ErrorCategory category;
 
-    public CallBridgeException(String message) {
-        this(ErrorCategory.INVALID, message);
-    }
-
     public CallBridgeException(ErrorCategory category, String message) {
         super(message);
         this.category = category;

@@ -75,13 +75,10 @@ public final class ComponentLink extends FailoverLink {
     private long newestSinceNanos;
     private @Nullable Connection newest;
 
-    /** @param prefersFirstNodes whether the link returns to the first two nodes when they are available again */
-    public ComponentLink(
-            Environment environment, DomainJid domain, String secret, boolean prefersFirstNodes, Listener listener) {
-        this(environment, domain, parentOf(domain), secret, prefersFirstNodes, listener);
-    }
-
-    /** @param server the served domain that the link asks the nodes for, until one has named the component's server */
+    /**
+     * @param server the served domain that the link asks the nodes for, until one has named the component's server
+     * @param prefersFirstNodes whether the link returns to the first two nodes when they are available again
+     */
     public ComponentLink(
             Environment environment,
             DomainJid domain,

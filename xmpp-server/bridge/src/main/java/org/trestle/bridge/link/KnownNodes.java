@@ -34,11 +34,7 @@ public final class KnownNodes {
             List<NodeAddress> clients,
             List<String> fingerprints,
             @Nullable String clusterCa,
-            @Nullable String srvDomain) {
-        public Configured(List<NodeAddress> components, List<NodeAddress> clients, List<String> fingerprints) {
-            this(components, clients, fingerprints, null, null);
-        }
-    }
+            @Nullable String srvDomain) {}
 
     private Configured configured;
     private Consumer<NodeList> onChange;

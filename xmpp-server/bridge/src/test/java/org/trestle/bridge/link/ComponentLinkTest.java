@@ -33,7 +33,8 @@ final class ComponentLinkTest {
     private int logIndex;
 
     private void connect(@Nullable Duration giveUpAfter, boolean prefersFirstNodes) {
-        link = new ComponentLink(nodes.environment(giveUpAfter), BRIDGE, "secret", prefersFirstNodes, nodes);
+        link = new ComponentLink(
+                nodes.environment(giveUpAfter), BRIDGE, ScriptedNodes.SERVER, "secret", prefersFirstNodes, nodes);
         link.start();
         a = accept("a");
         b = accept("b");
@@ -191,7 +192,8 @@ final class ComponentLinkTest {
 
     @Test
     void aStandbyOutlastsItsTimeoutAndAnOutageOfTheCluster() {
-        link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
+        link = new ComponentLink(
+                nodes.environment(Duration.ofSeconds(5)), BRIDGE, ScriptedNodes.SERVER, "secret", false, nodes);
         link.start();
         a = accept("a", new StandbyAnswer(false, PingHabit.IGNORES).xml());
         for (int tick = 0; tick < 40; tick++) {
@@ -205,7 +207,8 @@ final class ComponentLinkTest {
 
     @Test
     void anInvitedInstanceWaitsForAsLongAsANodeAnswers() {
-        link = new ComponentLink(nodes.environment(Duration.ofSeconds(5)), BRIDGE, "secret", false, nodes);
+        link = new ComponentLink(
+                nodes.environment(Duration.ofSeconds(5)), BRIDGE, ScriptedNodes.SERVER, "secret", false, nodes);
         link.start();
         a = accept("a", new StandbyAnswer(true, PingHabit.IGNORES).xml());
         for (int tick = 0; tick < 40; tick++) {
@@ -219,7 +222,8 @@ final class ComponentLinkTest {
 
     @Test
     void aStandbyWaitsAndIsToldWhenItLosesTheLease() {
-        link = new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
+        link = new ComponentLink(
+                nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, ScriptedNodes.SERVER, "secret", false, nodes);
         link.start();
         a = accept("a", new StandbyAnswer(false, PingHabit.IGNORES).xml());
         for (int tick = 0; tick < 40; tick++) {
@@ -382,7 +386,14 @@ final class ComponentLinkTest {
 
     @Test
     void serversThatProveNoMembershipAreBelievedOnlyIfMostRefuse() {
-        new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes).start();
+        new ComponentLink(
+                        nodes.environment(ScriptedNodes.GIVE_UP_AFTER),
+                        BRIDGE,
+                        ScriptedNodes.SERVER,
+                        "secret",
+                        false,
+                        nodes)
+                .start();
         for (String host : List.of("a", "b")) {
             assertEquals(List.of(), nodes.events);
             nodes.socket(host).isMember = false;
@@ -453,7 +464,7 @@ final class ComponentLinkTest {
 
     @Test
     void theNodeNamesTheServerOfAComponentBesideItsDomain() {
-        link = new ComponentLink(nodes.environment(null), BRIDGE, "secret", false, nodes);
+        link = new ComponentLink(nodes.environment(null), BRIDGE, ScriptedNodes.SERVER, "secret", false, nodes);
         link.start();
         a = accept("a", "<handshake connector='1' node='a' server='chat.example.com'/>");
         a.send("<iq type='result' id='sequence-0' from='chat.example.com'/>");

@@ -28,8 +28,8 @@ final class ProgramMonitorTest implements ProgramMonitor.Program {
     private static final Jid USER = Jid.of("bob@example.com/desk");
 
     private final ScriptedNodes nodes = new ScriptedNodes();
-    private final ComponentLink link =
-            new ComponentLink(nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, "secret", false, nodes);
+    private final ComponentLink link = new ComponentLink(
+            nodes.environment(ScriptedNodes.GIVE_UP_AFTER), BRIDGE, ScriptedNodes.SERVER, "secret", false, nodes);
     private final ProgramPolicy policy =
             new ProgramPolicy(() -> new ProgramPolicy.Timeouts(Duration.ofSeconds(30), Duration.ofSeconds(12)));
     private final ProgramMonitor monitor = new ProgramMonitor(link, BRIDGE, policy, this);

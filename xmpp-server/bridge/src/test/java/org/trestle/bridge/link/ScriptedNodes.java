@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
 import org.trestle.protocol.connector.NodeList;
+import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.xml.Element;
 
 /** The world of a link under test: the nodes a, b and c, whose output the test writes, and a simulated clock. */
 final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
+    static final DomainJid SERVER = DomainJid.of("example.com");
     static final Duration GIVE_UP_AFTER = Duration.ofSeconds(60);
 
     final SimTimers timers = new SimTimers();
@@ -32,7 +34,9 @@ final class ScriptedNodes implements NodeDialer, ClientLink.LoginListener {
     private final List<NodeAddress> addresses =
             Stream.of("a", "b", "c").map(host -> new NodeAddress(host, 1)).toList();
     final KnownNodes known = new KnownNodes(
-            new KnownNodes.Configured(addresses, addresses, List.of()), new NodeList(List.of()), saved::add);
+            new KnownNodes.Configured(addresses, addresses, List.of(), null, null),
+            new NodeList(List.of()),
+            saved::add);
 
     FailoverLink.Environment environment(@Nullable Duration giveUpAfter) {
         return new FailoverLink.Environment(timers, this, known, giveUpAfter, "host");

@@ -91,7 +91,7 @@ final class CallAdmissionTest {
 
     private void report(String... accounts) {
         List<LiveCall.Member> members = Stream.of(accounts)
-                .map(account -> new LiveCall.Member(account, "Guest", false))
+                .map(account -> BridgeReports.member(account, "Guest", false))
                 .toList();
         await(cluster.calls.update(call(), call -> call.withMembers(members, cluster.now)));
     }
@@ -212,7 +212,7 @@ final class CallAdmissionTest {
     @Test
     void aFullCallStillAdmitsAReturningParticipant() {
         String receipt = receipt(admitted(admit(GUEST)));
-        LiveCall.Member member = new LiveCall.Member(GUEST, "Guest", false);
+        LiveCall.Member member = BridgeReports.member(GUEST, "Guest", false);
         await(cluster.calls.update(call(), call -> call.withMembers(Collections.nCopies(6, member), cluster.now)));
         assertEquals(Reason.FULL, denied(admit("guest2@example.com")));
         admitted(cluster.admission.renew(receipt, GUEST));

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.CallEventQueue;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
@@ -45,7 +44,7 @@ final class CallSerializabilityTest extends SerializabilityFixture {
                 .toList();
         String bridge = cluster.node(0).component("cb1").jid.domain();
         await(calls(0).hosts()
-                .register(new AvailableCallBridge(
+                .register(BridgeReports.host(
                         bridge, "instance", cluster.node(0).id.value(), "mesh", 6, "")));
     }
 

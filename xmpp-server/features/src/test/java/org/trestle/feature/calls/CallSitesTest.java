@@ -74,7 +74,7 @@ final class CallSitesTest {
         assertEquals(first.domain(), host());
 
         // This bridge was connected to the same node, and has failed over in time.
-        AvailableCallBridge moved = new AvailableCallBridge(survivor.domain(), "instance", "third", "mesh", 6, "west");
+        AvailableCallBridge moved = BridgeReports.host(survivor.domain(), "instance", "third", "mesh", 6, "west");
         await(cluster.calls.hosts().register(moved));
         timers.advance(Duration.ofMillis(500));
         assertEquals(List.of(moved, west), cluster.calls.hosts().available());

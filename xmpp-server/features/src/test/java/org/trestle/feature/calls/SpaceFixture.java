@@ -65,7 +65,7 @@ public final class SpaceFixture implements Cluster {
         String domain = name + ".example.com";
         await(callBridges.add(name));
         await(directory.attach(domain, domain));
-        AvailableCallBridge host = new AvailableCallBridge(domain, "instance", node.value(), "mesh", 6, site);
+        AvailableCallBridge host = BridgeReports.host(domain, "instance", node.value(), "mesh", 6, site);
         await(calls.hosts().register(host));
         return host;
     }

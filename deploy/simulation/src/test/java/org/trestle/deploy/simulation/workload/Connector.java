@@ -86,8 +86,8 @@ final class Connector extends Peer implements ClientLink.LoginListener {
         dialer = new SimDialer(world, cluster, name);
         List<NodeAddress> nodes = new ArrayList<>(dialer.addresses());
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
-        KnownNodes known =
-                new KnownNodes(new KnownNodes.Configured(nodes, nodes, List.of()), new NodeList(List.of()), list -> {});
+        KnownNodes known = new KnownNodes(
+                new KnownNodes.Configured(nodes, nodes, List.of(), null, null), new NodeList(List.of()), list -> {});
         environment = new FailoverLink.Environment(world.timers(), dialer, known, GIVE_UP_AFTER, name);
         tokenizer.append(bytes("<stream:stream xmlns='jabber:client' xmlns:stream='" + Namespaces.STREAM + "'>"));
         tokenizer.next();
@@ -148,7 +148,13 @@ final class Connector extends Peer implements ClientLink.LoginListener {
     void start() {
         String login = Base64.getEncoder().encodeToString(name.getBytes(StandardCharsets.UTF_8));
         link = isComponent
-                ? new ComponentLink(environment, DomainJid.of(address()), Component.SECRET, world.chance(30), this)
+                ? new ComponentLink(
+                        environment,
+                        DomainJid.of(address()),
+                        DomainJid.of(cluster.domain()),
+                        Component.SECRET,
+                        world.chance(30),
+                        this)
                 : new ClientLink(environment, DomainJid.of(cluster.domain()), name, login, this);
         link.start();
     }

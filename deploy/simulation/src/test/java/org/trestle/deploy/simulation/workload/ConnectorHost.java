@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.bridge.connector.SimulatedConnector;
@@ -78,8 +79,8 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         network = new SimDialer(world, cluster);
         List<NodeAddress> nodes = new ArrayList<>(network.addresses());
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
-        KnownNodes known =
-                new KnownNodes(new KnownNodes.Configured(nodes, nodes, List.of()), new NodeList(List.of()), list -> {});
+        KnownNodes known = new KnownNodes(
+                new KnownNodes.Configured(nodes, nodes, List.of(), null, null), new NodeList(List.of()), list -> {});
         environment = new FailoverLink.Environment(new SystemTimers(host.control()), this, known, GIVE_UP_AFTER, name);
     }
 
@@ -128,7 +129,13 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
             }
             hasExited = false;
             link = address instanceof DomainJid domain
-                    ? new ComponentLink(environment, domain, Component.SECRET, false, this)
+                    ? new ComponentLink(
+                            environment,
+                            domain,
+                            DomainJid.of(ComponentAddresses.parent(domain.domain())),
+                            Component.SECRET,
+                            false,
+                            this)
                     : new ClientLink(
                             environment,
                             DomainJid.of(address.domain()),

@@ -25,16 +25,6 @@ public record AvailableCallBridge(
         String fingerprint) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** Creates a bridge that has no site label. */
-    public AvailableCallBridge(String domain, String instance, String node, String media, int capacity) {
-        this(domain, instance, node, media, capacity, "");
-    }
-
-    /** Creates a bridge that has no warning, and the current secret. */
-    public AvailableCallBridge(String domain, String instance, String node, String media, int capacity, String site) {
-        this(domain, instance, node, media, capacity, site, "", "");
-    }
-
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeUTF(domain);

@@ -61,10 +61,6 @@ public record LiveCall(
      * @param connection its connection to the call
      */
     public record Member(String account, String name, boolean owner, Connection connection) {
-        /** Creates a participant as a bridge of an earlier release reports it. */
-        public Member(String account, String name, boolean owner) {
-            this(account, name, owner, Connection.UNKNOWN);
-        }
 
         /** Returns whether both are reports of one participant. Without nicknames, only the accounts can be compared. */
         boolean isSameAs(Member other) {
@@ -326,7 +322,13 @@ public record LiveCall(
                                 Instant.ofEpochMilli(in.readLong()),
                                 in.readBoolean(),
                                 in.readInt(),
-                                list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
+                                list(
+                                        in,
+                                        each -> new Member(
+                                                each.readUTF(),
+                                                each.readUTF(),
+                                                each.readBoolean(),
+                                                Connection.UNKNOWN)),
                                 list(in, each -> each.readUTF()),
                                 list(in, each -> each.readUTF()),
                                 in.available() == 0 ? Seating.UNKNOWN : Seating.read(in),

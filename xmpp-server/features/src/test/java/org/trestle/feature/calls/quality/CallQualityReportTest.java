@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.feature.calls.live.AvailableCallBridge;
+import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.protocol.jid.Jid;
@@ -34,11 +34,11 @@ final class CallQualityReportTest {
         cluster = new TestCluster(2);
         calls = new LiveCallStore(cluster.node(0), cluster.timers::now, new SecureRandom());
         cluster.node(0).component("cb1");
-        await(calls.hosts().register(new AvailableCallBridge("cb1." + TestCluster.DOMAIN, "i", "node", "mesh", 6)));
+        await(calls.hosts().register(BridgeReports.host("cb1." + TestCluster.DOMAIN, "i", "node", "mesh", 6)));
         cluster.settle();
         call = await(calls.start("space"));
         bob = cluster.node(0).client("bob", "desk");
-        members(List.of(new LiveCall.Member(bob.jid.bare().toString(), "Bob", false)));
+        members(List.of(BridgeReports.member(bob.jid.bare().toString(), "Bob", false)));
     }
 
     @AfterEach
