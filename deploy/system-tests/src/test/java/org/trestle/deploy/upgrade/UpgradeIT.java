@@ -57,7 +57,8 @@ import org.trestle.deploy.support.client.TestComponent;
 @Tag("release")
 final class UpgradeIT {
     private static final Pattern READ_ONLY =
-            Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
+            Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\","
+                    + "\"arguments\":\\[(\\{[^}]*\"required\":false[^}]*},?)*]");
     private static final String CALL_ID = "7007";
     private static final String BRIDGE = "cb1." + ProcessCluster.DOMAIN;
     private static final long SEND_INTERVAL_MILLIS = 100;
