@@ -76,11 +76,6 @@ public record TimeLimitedUsername(Instant expiry, long generation, String name, 
                 : null;
     }
 
-    /** Returns the login in a text from a relay of release 1.1, which takes the share for a part of the login. */
-    public static String withoutShare(String login) {
-        return login.split(SHARE_MARKER, 2)[0];
-    }
-
     /** Parses a decimal number. Returns a negative value if the text is not a number or has too many digits. */
     private static long number(String digits) {
         if (digits.isEmpty() || digits.length() > MAX_DIGITS) {

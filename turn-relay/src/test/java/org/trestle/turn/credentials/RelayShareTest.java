@@ -75,8 +75,6 @@ final class RelayShareTest {
         for (String login : List.of("", "1f:reference")) {
             TimeLimitedUsername username = new TimeLimitedUsername(Instant.EPOCH, 2, "alice@example.com", login, "u");
             assertEquals(username, TimeLimitedUsername.parse(username.username()));
-            assertEquals(
-                    login, TimeLimitedUsername.withoutShare(username.username().split("/login=", 2)[1]));
         }
     }
 

@@ -96,6 +96,18 @@ final class EnrollmentTest {
     }
 
     @Test
+    void aNodeWhoseGreetingLacksFieldsIsToldToUpgrade() throws Exception {
+        try (MockNode node = new MockNode(edge, CLUSTER)) {
+            // This greeting has a version and three empty texts, and ends before the site.
+            node.socket().getOutputStream().write(new byte[] {0, 0, 0, 11, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0});
+
+            String reason =
+                    assertInstanceOf(ControlMessage.Refused.class, node.next()).reason();
+            assertTrue(reason.endsWith("no longer supports; upgrade the nodes"), reason);
+        }
+    }
+
+    @Test
     void aResetDisconnectsTheEnrolledCluster() throws Exception {
         assertAdmitted(CLUSTER, enroll(edge.token()));
         try (MockNode node = MockNode.serving(edge, CLUSTER, "a", "a")) {

@@ -133,8 +133,7 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
                     heartbeat.stamp(),
                     System.currentTimeMillis(),
                     edge.relay().isRunning(),
-                    edge.nodes().isForeign(sender),
-                    true));
+                    edge.nodes().isForeign(sender)));
             checkLogins(sender);
         } else if (message instanceof ControlMessage.CorrectLogins corrections
                 && !edge.nodes().isForeign(sender)) {
@@ -187,7 +186,9 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof DecoderException && channel.isActive()) {
+        if (cause instanceof ControlCodec.MissingFieldsException && channel.isActive()) {
+            refuse("the node runs a release that the edge no longer supports; upgrade the nodes");
+        } else if (cause instanceof DecoderException && channel.isActive()) {
             edge.journal()
                     .tunnelRefused(
                             cause.getCause() instanceof SSLException

@@ -8,6 +8,7 @@ import io.netty.handler.codec.ByteToMessageCodec;
 import io.netty.handler.codec.CorruptedFrameException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ import org.trestle.edge.protocol.ControlMessage.Welcome;
 
 /**
  * Encodes control messages as frames: a length in four bytes, a type in one byte, and the fields. Unknown types and
- * additional bytes at the end of a frame are ignored, so edges and nodes can be upgraded in any order. Invalid input causes a
+ * additional bytes at the end of a frame are ignored, so that a later release can add both. Invalid input causes a
  * {@link CorruptedFrameException}.
  */
 public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
@@ -61,6 +62,15 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     private static final int CORRECT_LOGINS = 21;
 
     private int maxFrameBytes;
+
+    /** A frame ends before its last field, as the greeting of an unsupported release does. */
+    public static final class MissingFieldsException extends CorruptedFrameException {
+        private static final long serialVersionUID = 1;
+
+        MissingFieldsException(EOFException cause) {
+            super("a frame ends before its last field", cause);
+        }
+    }
 
     public ControlCodec(int maxFrameBytes) {
         super(ControlMessage.class);
@@ -101,6 +111,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             if (message != null) {
                 messages.add(message);
             }
+        } catch (EOFException incomplete) {
+            throw new MissingFieldsException(incomplete);
         } catch (IOException | IllegalArgumentException invalid) {
             throw new CorruptedFrameException("a frame is invalid: " + invalid, invalid);
         }
@@ -134,7 +146,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             out.writeLong(reply.clockMillis());
             out.writeBoolean(reply.relaying());
             out.writeBoolean(reply.foreign());
-            out.writeBoolean(reply.checksLogins());
+            out.writeBoolean(true); // A node of release 1.6.0 reads here whether the edge checks logins.
         } else if (message instanceof ControlMessage.CheckLogins check) {
             out.writeByte(CHECK_LOGINS);
             writeLogins(out, check.revoked());
@@ -183,17 +195,12 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                         ControlMessageFieldCodec.text(in),
                         ControlMessageFieldCodec.text(in),
                         ControlMessageFieldCodec.text(in),
-                        optionalText(in));
+                        ControlMessageFieldCodec.text(in));
             case WELCOME -> new Welcome(profile(in));
             case REFUSED -> new Refused(ControlMessageFieldCodec.text(in));
             case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
             case HEARTBEAT_REPLY ->
-                new HeartbeatReply(
-                        in.readLong(),
-                        in.readLong(),
-                        in.readBoolean(),
-                        in.readBoolean(),
-                        in.available() > 0 && in.readBoolean());
+                new HeartbeatReply(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
             case CHECK_LOGINS -> new ControlMessage.CheckLogins(logins(in));
             case CORRECT_LOGINS -> new ControlMessage.CorrectLogins(logins(in));
             case CONFIGURE -> new Configure(EdgePolicyCodec.read(in));
@@ -261,13 +268,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),
                 in.readInt(),
-                in.available() > 0 ? in.readUnsignedShort() : 0,
-                optionalText(in),
-                optionalText(in));
-    }
-
-    /** Reads a field at the end of a greeting, which earlier releases do not send. */
-    private static String optionalText(DataInputStream in) throws IOException {
-        return in.available() > 0 ? ControlMessageFieldCodec.text(in) : "";
+                in.readUnsignedShort(),
+                ControlMessageFieldCodec.text(in),
+                ControlMessageFieldCodec.text(in));
     }
 }

@@ -56,10 +56,8 @@ public sealed interface ControlMessage {
      * @param clockMillis the edge's wall clock
      * @param relaying whether the edge's TURN relay is running
      * @param foreign whether the edge ignores this node, because it serves a cluster of which the node is not a member
-     * @param checksLogins whether the edge understands TURN usernames that refer to a login, and sends {@link CheckLogins}
      */
-    record HeartbeatReply(long stamp, long clockMillis, boolean relaying, boolean foreign, boolean checksLogins)
-            implements ControlMessage {}
+    record HeartbeatReply(long stamp, long clockMillis, boolean relaying, boolean foreign) implements ControlMessage {}
 
     /**
      * Sent by the edge, at most once per {@link Heartbeat}, to ask about the logins that its relay's clients refer to.

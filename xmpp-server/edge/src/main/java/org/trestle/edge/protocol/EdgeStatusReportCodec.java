@@ -58,7 +58,7 @@ final class EdgeStatusReportCodec {
                                 () -> new RelayRefusals(activity(in), ControlMessageFieldCodec.text(in)))),
                 ControlMessageFieldCodec.list(
                         in, EdgeStatusReport.MAX_LOG_LINES, () -> ControlMessageFieldCodec.text(in)),
-                // The report of an earlier release ends here.
+                // An edge that ends its report here has the same greeting as a supported one, so it cannot be refused.
                 in.available() > 0 ? ControlMessageFieldCodec.text(in) : "");
     }
 

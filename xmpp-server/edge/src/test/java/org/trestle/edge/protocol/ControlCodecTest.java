@@ -52,7 +52,7 @@ final class ControlCodecTest {
                     "2001:db8::5")),
             new ControlMessage.Refused("no"),
             new ControlMessage.Heartbeat(-5, true),
-            new ControlMessage.HeartbeatReply(-5, 1000, true, false, true),
+            new ControlMessage.HeartbeatReply(-5, 1000, true, false),
             new ControlMessage.CheckLogins(Map.of("a", false, "b", true)),
             new ControlMessage.CorrectLogins(Map.of("a", true)),
             new ControlMessage.Configure(new EdgePolicy(
@@ -184,7 +184,7 @@ final class ControlCodecTest {
     }
 
     @Test
-    void theGreetingOfAnEarlierReleaseHasNoSite() {
+    void theGreetingOfAnUnsupportedReleaseIsRefused() {
         ControlMessage hello = new ControlMessage.Hello(1, "id", "instance", "name", "");
         ControlMessage welcome = new ControlMessage.Welcome(new AdvertisedEdgeConfig(
                 CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "", 50_000, 65_535, 3000, 0, "", ""));
@@ -192,9 +192,8 @@ final class ControlCodecTest {
             EmbeddedChannel channel = new EmbeddedChannel(new ControlCodec(ControlCodec.MAX_GREETING_BYTES));
             channel.writeOutbound(message);
             ByteBuf frame = channel.readOutbound();
-            channel.writeInbound(
-                    frame.setInt(0, frame.getInt(0) - newBytes).writerIndex(frame.writerIndex() - newBytes));
-            assertEquals(message, channel.readInbound());
+            frame.setInt(0, frame.getInt(0) - newBytes).writerIndex(frame.writerIndex() - newBytes);
+            assertThrows(ControlCodec.MissingFieldsException.class, () -> channel.writeInbound(frame));
         });
     }
 }

@@ -10,7 +10,6 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.ControlMessage.CheckLogins;
-import org.trestle.turn.credentials.TimeLimitedUsername;
 
 /**
  * Encrypts the login that a TURN username for an edge refers to, so that the edge can ask whether it was revoked without
@@ -59,7 +58,7 @@ public final class EdgeLoginCipher {
     /** Returns the login, or null if this cluster has not encrypted the text for this edge. */
     public @Nullable Login decrypt(String text) {
         try {
-            byte[] bytes = Base64.getUrlDecoder().decode(TimeLimitedUsername.withoutShare(text));
+            byte[] bytes = Base64.getUrlDecoder().decode(text);
             if (bytes.length < NONCE_BYTES + PADDING_BYTES) {
                 return null;
             }

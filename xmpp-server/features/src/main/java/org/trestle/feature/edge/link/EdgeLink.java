@@ -84,7 +84,6 @@ final class EdgeLink {
     private boolean up;
     private boolean relaying;
     private boolean sentAccepting;
-    private volatile boolean checksLogins;
 
     /** Whether the edge may ask about logins. Each heartbeat reply allows one request, which limits this node's work. */
     private boolean mayCheckLogins;
@@ -346,11 +345,6 @@ final class EdgeLink {
         }
     }
 
-    /** Returns whether the edge asks the nodes about the logins in TURN usernames. Thread-safe. */
-    boolean checksLogins() {
-        return checksLogins;
-    }
-
     /** Ignores the logins that this cluster has not issued, so that invented ones cannot fill the edge's cache. */
     private void correctLogins(Map<String, Boolean> assumedRevoked) {
         EdgeLoginCipher cipher = new EdgeLoginCipher(edge);
@@ -369,7 +363,6 @@ final class EdgeLink {
     }
 
     private void heartbeatReply(ControlMessage.HeartbeatReply reply) {
-        checksLogins = reply.checksLogins();
         mayCheckLogins = true;
         silence = Duration.ZERO;
         roundTrip = Duration.ofNanos(Math.max(0, System.nanoTime() - reply.stamp()));

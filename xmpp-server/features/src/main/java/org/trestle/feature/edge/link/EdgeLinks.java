@@ -146,12 +146,6 @@ public final class EdgeLinks implements AutoCloseable {
         return site.isEmpty() ? parts.site() : site;
     }
 
-    /** Returns whether an edge has announced that it ends TURN credentials with the login that obtained them. */
-    public boolean checksLogins(String name) {
-        EdgeLink link = links.get(name);
-        return link != null && link.checksLogins();
-    }
-
     /** Returns the state of each link, ordered by the edge's name. */
     public List<LinkState> states() {
         return links.values().stream().map(EdgeLink::state).toList();
@@ -266,7 +260,7 @@ public final class EdgeLinks implements AutoCloseable {
 
     private static String enrollmentAdvice(LinkFailure.Kind kind) {
         return switch (kind) {
-            case REFUSED, TIMED_OUT -> "; " + kind.remedy();
+            case REFUSED, TIMED_OUT, OUTDATED -> "; " + kind.remedy();
             case WRONG_KEY, BROKEN -> "; check the address and the port";
             case REJECTED, FOREIGN, TRIAL -> "";
         };

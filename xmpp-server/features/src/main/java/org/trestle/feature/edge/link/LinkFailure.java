@@ -8,6 +8,8 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.edge.protocol.ControlCodec;
 
 /**
  * The reason why a node's control link to an edge proxy is down.
@@ -26,6 +28,7 @@ public record LinkFailure(Kind kind, String description) {
         REJECTED("enroll the edge again under the same name, with a new token"),
         FOREIGN(
                 "if this cluster is a copy of that one or has left it, remove the edge here; if it replaces that one, run \"trestle edge init --reset\" on the edge's host, and add the edge again under the same name"),
+        OUTDATED("install the nodes' release on the edge's host, and restart the edge"),
         TRIAL("nothing is wrong, because a trial must not get the users of the edge"),
         BROKEN("see the edge's log (journalctl -u trestle-edge); the node dials again every second");
 
@@ -55,6 +58,12 @@ public record LinkFailure(Kind kind, String description) {
                 return new LinkFailure(
                         Kind.WRONG_KEY,
                         "has the wrong key: the server at this address is not the edge that printed the token");
+            }
+            if (cause instanceof ControlCodec.MissingFieldsException) {
+                return new LinkFailure(
+                        Kind.OUTDATED,
+                        "is refused: the edge runs a release before " + Cluster.PREVIOUS_RELEASE
+                                + ", and must be upgraded");
             }
             if (cause instanceof ConnectTimeoutException) {
                 return new LinkFailure(Kind.TIMED_OUT, "timed out: the connection is not answered");

@@ -133,14 +133,12 @@ public final class EdgeTurnServerAdvertiser implements ExtDiscoServiceProvider {
                 return otherServices.contains(service) ? otherLogins.of(service) : null;
             }
             EdgeRecord edge = link.edge();
-            // An older edge would take the login for a part of the pseudonym, and miss a revocation of the user.
-            boolean checksLogins = parts.links().checksLogins(edge.name());
             IssuedCredentials issued = EdgeCredentials.issue(
                     edge,
                     parts.credentials().get(),
                     name,
-                    checksLogins ? loginReference : "",
-                    checksLogins ? payer : Principal.SERVER,
+                    loginReference,
+                    payer,
                     parts.lifetime().get(),
                     now);
             return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
