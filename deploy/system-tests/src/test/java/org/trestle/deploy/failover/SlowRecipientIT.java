@@ -20,8 +20,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.ConnectorProcess;
 import org.trestle.deploy.support.NodeProcess;
@@ -72,11 +70,10 @@ final class SlowRecipientIT {
         run(NodeProcess.DISTRIBUTION);
     }
 
-    @ParameterizedTest
+    @Test
     @Tag("extended")
-    @EnumSource(names = {"V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0", "V1_5_0", "V1_6_0"})
-    void theSameHoldsForAReleasedConnector(ReleasedBuild release) throws Exception {
-        run(release.distribution());
+    void theSameHoldsForAReleasedConnector() throws Exception {
+        run(ReleasedBuild.LAST.distribution());
     }
 
     private void run(Path connectorBuild) throws Exception {

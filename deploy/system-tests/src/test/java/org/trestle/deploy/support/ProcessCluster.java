@@ -83,15 +83,14 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /** Starts the nodes and forms a cluster for the test domain. */
-    public void form(String... joinOptions) throws IOException {
+    public void form() throws IOException {
         for (NodeProcess node : nodes) {
             node.start();
         }
         nodes.forEach(NodeProcess::awaitConsole);
         node(1).command("xmpp", "domain", DOMAIN);
         node(1).command("xmpp", "cluster", "initialize");
-        join(node(2), node(1), joinOptions);
-        nodes.stream().skip(2).forEach(node -> join(node, node(1)));
+        nodes.stream().skip(1).forEach(node -> join(node, node(1)));
         awaitHealthy();
     }
 

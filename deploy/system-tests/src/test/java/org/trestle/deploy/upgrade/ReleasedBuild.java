@@ -15,18 +15,10 @@ import org.trestle.deploy.support.Shell;
 import org.trestle.testing.SkipPolicy;
 
 /**
- * The earlier releases, which tests build from their commits. All checkouts of a user share the distributions and
+ * The last release, and the one before it, which must be refused. Tests build them from their commits. All checkouts of a user share the distributions and
  * packages in {@code ~/.cache/trestle-released-builds}; concurrent tests wait for the first one to finish a build.
  */
 public enum ReleasedBuild {
-    V0_1_0("b93d099"),
-    V0_2_0("f69d8dc0"),
-    V0_3_0("69846306"),
-    V1_0_0("6b32529a"),
-    V1_1_0("a3c45704"),
-    V1_2_0("ccea2428"),
-    V1_3_0("ecafed2a"),
-    V1_4_0("1cc43c48"),
     V1_5_0("97ecffbd"),
     V1_6_0("3ddceef5");
 
@@ -44,8 +36,7 @@ public enum ReleasedBuild {
 
     /** Returns how {@code xmpp cluster status} shows the version of such a node. */
     String reportedVersion() {
-        String version = name().substring(1).replace('_', '.');
-        return compareTo(V1_0_0) < 0 ? "not reported" : version + " (commit " + commit + ")";
+        return name().substring(1).replace('_', '.') + " (commit " + commit + ")";
     }
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */

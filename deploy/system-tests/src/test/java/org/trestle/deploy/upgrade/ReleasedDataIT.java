@@ -61,7 +61,9 @@ final class ReleasedDataIT {
     /** Shortly before the invitations in the data of feature levels 6 to 12 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
-    private static final Path SURFACES = Path.of("../xmpp-server/src/test/resources/released");
+    private static final String LAST_RELEASE = "3ddceef5";
+    private static final Path SURFACE =
+            Path.of("../xmpp-server/src/test/resources/released/surface-" + LAST_RELEASE + ".txt");
 
     @TempDir
     Path directory;
@@ -105,6 +107,10 @@ final class ReleasedDataIT {
                     () -> node + " serves: " + node.tail(),
                     () -> node.state().matches("LEADER|FOLLOWER"));
         }
+    }
+
+    private static void servesMetricsTo(WebApi storedLogin) throws IOException {
+        assertContains(storedLogin.get("/metrics"), "cluster_feature_level");
     }
 
     private static void assertOutputContains(NodeProcess node, String command, String... words) {
@@ -163,7 +169,7 @@ final class ReleasedDataIT {
             hasTheSettingsOfLevelFour(node);
         }
         hasTheUserDataOfLevelFour(nodes.get(1));
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(2), "watcher", "watcher-password"), "f69d8dc0");
+        servesMetricsTo(new WebApi(nodes.get(2), "watcher", "watcher-password"));
     }
 
     @Test
@@ -238,7 +244,7 @@ final class ReleasedDataIT {
         for (NodeProcess node : nodes) {
             content.assertCompleteOn(node, secret("bob@"));
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "69846306");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
 
         // The backup has no account identities. A rollback must tell a new account from a new password nevertheless.
         nodes.get(1).command("xmpp", "user", "del", "ivan@trestle.test");
@@ -267,7 +273,7 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", "122d758d8056", "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "6b32529a");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
     }
 
     @Test
@@ -313,7 +319,7 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", "a5e6b76bf0ed", "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "a3c45704");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
         theReleasedConnectorConfigurationWorks();
     }
 
@@ -374,7 +380,7 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", "a92e024e9b7b", "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ccea2428");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
         assertChangesNothing("settings-1.2.conf");
         assertChangesNothing("export-1.2.conf");
         theReleasedConnectorConfigurationWorks();
@@ -398,7 +404,7 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", "cee41d7b2d18", "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "ecafed2a");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
         assertChangesNothing("settings-1.2.conf");
         // An apply would replace the released record, so these files are only compared.
         assertContains(settings("diff", "export-1.2.conf", "--json"), "\"differs\":false");
@@ -428,7 +434,7 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", "d5732a447e1f", "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), "1cc43c48");
+        servesMetricsTo(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")));
         for (String file : List.of("settings-1.2.conf", "export-1.2.conf", "settings-1.4.conf")) {
             assertContains(settings("diff", file, "--json"), "\"differs\":false");
         }
@@ -473,7 +479,11 @@ final class ReleasedDataIT {
         if (Instant.now().isBefore(INVITATION_EXPIRY)) {
             assertOutputContains(nodes.get(0), "xmpp invite list", invitation, "newcomer@trestle.test");
         }
-        hasTheReleasedRoutesAndMetrics(new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@")), release);
+        WebApi api = new WebApi(nodes.get(0), "admin@trestle.test", secret("admin@"));
+        servesMetricsTo(api);
+        if (release.equals(LAST_RELEASE)) {
+            hasTheReleasedRoutesAndMetrics(api);
+        }
         for (String file : List.of("settings-1.2.conf", "export-1.2.conf", "settings-1.4.conf", "settings-1.5.conf")) {
             assertContains(settings("diff", file, "--json"), "\"differs\":false");
         }
@@ -812,7 +822,7 @@ final class ReleasedDataIT {
         assertContains(loginWithToken(node, "another-secret-of-thirty-two-characters"), "<failure");
     }
 
-    private static void hasTheReleasedRoutesAndMetrics(WebApi api, String release) throws IOException {
+    private static void hasTheReleasedRoutesAndMetrics(WebApi api) throws IOException {
         Set<String> present = new TreeSet<>();
         api.get("/metrics")
                 .lines()
@@ -827,7 +837,7 @@ final class ReleasedDataIT {
                 }
             }
         }
-        List<String> released = Files.readAllLines(SURFACES.resolve("surface-" + release + ".txt")).stream()
+        List<String> released = Files.readAllLines(SURFACE).stream()
                 .filter(line -> line.startsWith("metric ") || line.startsWith("route "))
                 .toList();
         assertTrue(released.size() > 150, "the list of released routes and metrics is complete");

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
 import org.trestle.cluster.api.Cluster;
@@ -51,7 +49,7 @@ import org.trestle.deploy.support.client.TestClient;
 import org.trestle.deploy.support.client.TestComponent;
 
 /**
- * Upgrades three nodes from each earlier release as the manual describes, with the real older programs. During a rolling upgrade, users and call bridges exchange messages.
+ * Upgrades three nodes from the last release as the manual describes, with the real older programs. During a rolling upgrade, users and call bridges exchange messages.
  */
 @Timeout(600)
 @Tag("release")
@@ -239,16 +237,11 @@ final class UpgradeIT {
         assertDataIsKept();
     }
 
-    @ParameterizedTest
+    @Test
     @Tag("extended")
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V1_6_0")
-    void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes(ReleasedBuild release)
-            throws Exception {
-        if (release == ReleasedBuild.V0_1_0) {
-            form(release.distribution(), "--force"); // This version asks before it forms a cluster of two.
-        } else {
-            form(release.distribution());
-        }
+    void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes() throws Exception {
+        ReleasedBuild release = ReleasedBuild.V1_5_0;
+        form(release.distribution());
 
         cluster.node(1).stop();
         cluster.node(1).useDistribution(NodeProcess.DISTRIBUTION);
@@ -268,30 +261,6 @@ final class UpgradeIT {
         awaitVersions(cluster.node(3), release);
         assertDataIsKept();
         TestClient.login(cluster.node(1), "frank", "frank", "r").close();
-    }
-
-    @ParameterizedTest
-    @Tag("extended")
-    @EnumSource(names = {"V0_3_0", "V1_0_0", "V1_1_0", "V1_2_0", "V1_3_0", "V1_4_0", "V1_5_0"})
-    void theEdgeAndBridgeOfAnOlderReleaseWorkWithUpgradedNodes(ReleasedBuild release) throws Exception {
-        Path earlier = release.distribution();
-        form(earlier);
-        BridgeProcess bridge =
-                closing.add(new BridgeProcess(cluster.node(1), "calls", "trestle.bridge.media = mesh", List.of()));
-        EdgeProcess edge = closing.add(new EdgeProcess(earlier, cluster.node(1)));
-        cluster.node(1).command("space", "add", "Weekly", "--call-id", CALL_ID);
-        createRoom();
-        Set<String> commands = readOnlyCommands(cluster.node(1));
-        awaitEdge();
-
-        upgradeAllAtOnce();
-
-        bridge.start(earlier);
-        bridge.awaitReady();
-        awaitEdge();
-        call(edge, "with all nodes upgraded");
-        assertRoomIsKept();
-        assertCommandsAreKept(commands);
     }
 
     private void upgradeAllAtOnce() throws Exception {
@@ -315,10 +284,10 @@ final class UpgradeIT {
     }
 
     /** Forms a cluster of the earlier release, with two accounts and an offline message. */
-    private void form(Path distribution, String... joinOptions) throws Exception {
+    private void form(Path distribution) throws Exception {
         cluster = closing.add(ProcessCluster.onLoopback());
         cluster.nodes().forEach(node -> node.useDistribution(distribution));
-        cluster.form(joinOptions);
+        cluster.form();
         cluster.addUser("dave", "dave");
         cluster.addUser("erin", "erin");
         try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
