@@ -20,7 +20,7 @@ export class QualityReport {
   }
 
   /**
-   * Sends what has happened since the previous report, if anything. The result is ignored, because an older server refuses it.
+   * Sends what has happened since the previous report, if anything. The result is ignored.
    * @param {import('./client.js').Client} client
    * @param {string} call
    * @param {string} mode

@@ -3,7 +3,6 @@ package org.trestle.node;
 import ch.qos.logback.classic.Level;
 import java.io.FileDescriptor;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,16 +10,12 @@ import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.operations.restart.RestartCommand;
-import org.trestle.runtime.config.ConfigFile;
-import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.process.Programs;
-import org.trestle.runtime.shell.CommandLineClient;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.DataDirectoryLocator;
 import org.trestle.runtime.shell.LocalTerminal;
-import org.trestle.runtime.shell.NodeStartCommandHint;
 
 /** The entry point of {@code trestle node restart}. */
 public final class RestartMain {
@@ -52,7 +47,7 @@ public final class RestartMain {
                 words.add(word);
             }
         }
-        ConsoleCommand<?> restart = RestartCommand.of(data == null ? defaultDirectory() : Path.of(data));
+        ConsoleCommand<?> restart = RestartCommand.of(Path.of(data == null ? DataDirectoryLocator.find() : data));
         // The dispatcher needs the other commands to complete those that a message suggests.
         List<ConsoleCommand<?>> commands =
                 new ArrayList<>(Capabilities.commands().commands());
@@ -61,20 +56,5 @@ public final class RestartMain {
                 .run(
                         new CommandLineInvocation("trestle", words),
                         new LocalTerminal(Programs.utf8(FileDescriptor.out), Programs.utf8(FileDescriptor.err))));
-    }
-
-    /** A service of the previous release does not record a data directory that its configuration has moved. */
-    private static Path defaultDirectory() throws IOException {
-        Path data = Path.of(DataDirectoryLocator.find());
-        if (!data.toString().equals(CommandLineClient.DEFAULT_DIRECTORY)
-                || CommandLineClient.isRunning(data)
-                || !Files.isReadable(NodeStartCommandHint.PACKAGED)) {
-            return data;
-        }
-        try {
-            return ConfigFile.read(NodeStartCommandHint.PACKAGED).path("trestle.data");
-        } catch (ConfigurationException invalid) {
-            return data;
-        }
     }
 }

@@ -41,26 +41,11 @@ public interface Cluster {
      */
     int LEVEL_ORDERED_HANDOVER = 10;
 
-    /** The first feature level at which a standby holds the acknowledged stanzas that wait for a recipient. */
-    int LEVEL_CUSTODY = 11;
-
     /**
      * The first feature level at which a pool's record of a room changes only by what the bridge has confirmed. The other frames
      * and row encodings of release 1.6.0 depend on it too.
      */
     int LEVEL_CONFIRMED_RECORDS = 12;
-
-    /** An update of the owed stanzas names the epoch of its standby. */
-    int LEVEL_CUSTODY_EPOCHS = LEVEL_CONFIRMED_RECORDS;
-
-    /** Every member isolates itself in the trial of a restore. */
-    int LEVEL_TRIAL_RESTORE = LEVEL_CONFIRMED_RECORDS;
-
-    /** Every member answers whether it has a scheduled backup. */
-    int LEVEL_BACKUP_LOOKUP = LEVEL_CONFIRMED_RECORDS;
-
-    /** Every member keeps the endpoints of the others' connections, and answers which floating addresses it has. */
-    int LEVEL_FLOATING_ADDRESSES = LEVEL_CONFIRMED_RECORDS;
 
     /** The first feature level at which all members understand the frames and row encodings of release 1.7.0. */
     int LEVEL_DIRECT_BRIDGES = 13;

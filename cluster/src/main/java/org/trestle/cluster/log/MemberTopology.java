@@ -29,14 +29,6 @@ public interface MemberTopology {
         return Duration.ZERO;
     }
 
-    /**
-     * Returns whether all members let append requests share a flush. Releases before 1.2 flush for each request, so a
-     * pipeline would overrun a slow disk.
-     */
-    default boolean sharesFlushes() {
-        return true;
-    }
-
     /** Returns whether a snapshot may replace the commands up to {@code index} on this node. */
     default boolean mayDiscard(long index) {
         return true;

@@ -20,7 +20,7 @@ public final class AdmissionProtocol {
      *
      * @param invitation the ID of the invitation; {@link SignedRequest} proves that the node has the invitation's token
      * @param request the certificate request (PKCS #10, PEM) for {@code id}
-     * @param level the feature level of the node's release, or 0 for a release before 1.4.0, which states none
+     * @param level the feature level of the node's release, or 0 for a release before 1.4.0, which states none and is refused
      */
     public record Request(
             String invitation,
@@ -39,7 +39,7 @@ public final class AdmissionProtocol {
                 out.writeUTF(cluster.toString());
                 out.writeUTF(client.toString());
                 VersionedEncoding.bytes(out, request);
-                out.writeBoolean(true); // Release 1.3.0 reads this field, and ignores its value.
+                out.writeBoolean(true); // Release 1.6.0 reads this field, and ignores its value.
                 out.writeInt(level);
             });
         }

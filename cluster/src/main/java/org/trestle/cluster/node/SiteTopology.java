@@ -48,11 +48,6 @@ record SiteTopology(
         return measured == null ? Duration.ZERO : measured;
     }
 
-    @Override
-    public boolean sharesFlushes() {
-        return true;
-    }
-
     /**
      * A snapshot does not contain the writes to the store, so a witness cannot pass them on once it has discarded their
      * entries. It therefore keeps them until they would survive the loss of any one site without it.

@@ -64,10 +64,10 @@ final class AppendPipeline {
     CompletableFuture<AppendResponse> track(
             MemberId to, AppendRequest request, CompletableFuture<AppendResponse> response) {
         RaftMemberContext member = raft.getCluster().getMemberState(to);
-        long distance = topology.distance(to);
-        if (member == null || !topology.allowsPipelining(distance)) {
+        if (member == null) {
             return response;
         }
+        long distance = topology.distance(to);
         if (term != request.term()) {
             term = request.term();
             windows.clear();

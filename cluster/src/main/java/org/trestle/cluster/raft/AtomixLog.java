@@ -225,7 +225,7 @@ final class AtomixLog implements ReplicatedLog {
                 raft.getThreadContext(),
                 raft.getServiceManager().executor(),
                 applied,
-                new BatchPacer(topology, () -> topology.span(raft), lightweightHeartbeats::slowestFlushNanos));
+                new BatchPacer(() -> topology.span(raft), lightweightHeartbeats::slowestFlushNanos));
         replica.onBatch(batcher::applied);
         session = new RaftClientSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers, appends::catchUpProgress);
@@ -357,7 +357,7 @@ final class AtomixLog implements ReplicatedLog {
         return (changesLog
                         ? history.awaitComparison(sender).thenCompose(compared -> handler.serve(sender, message))
                         : handler.serve(sender, message))
-                .thenApply(answer -> RaftCodec.encode(answer, message.senderReadsCompact()));
+                .thenApply(RaftCodec::encode);
     }
 
     /** Starts an election because the leader is gone. Runs on the Raft thread. */

@@ -22,7 +22,6 @@ final class BatchPacer {
     private final RecentDurations commits = new RecentDurations();
     private final LongSupplier spanNanos;
     private final LongSupplier flushNanos;
-    private final TopologyView topology;
     private long lastSentAt;
     private long bytesInFlight;
 
@@ -30,8 +29,7 @@ final class BatchPacer {
      * @param spanNanos supplies the longest round-trip time to a voter, or 0 if all are close
      * @param flushNanos supplies the flush time of the slowest member
      */
-    BatchPacer(TopologyView topology, LongSupplier spanNanos, LongSupplier flushNanos) {
-        this.topology = topology;
+    BatchPacer(LongSupplier spanNanos, LongSupplier flushNanos) {
         this.spanNanos = spanNanos;
         this.flushNanos = flushNanos;
     }
@@ -54,7 +52,7 @@ final class BatchPacer {
     long waitNanos(long now, long oldestSentAt, boolean urgent) {
         long span = spanNanos.getAsLong();
         long maxBytes = CommandBatcher.BATCH_BYTES + Duration.ofNanos(span).toMillis() * LINK_BYTES_PER_MILLISECOND;
-        if (!topology.allowsPipelining(span) || (!urgent && bytesInFlight >= maxBytes)) {
+        if (!urgent && bytesInFlight >= maxBytes) {
             return UNTIL_COMMIT;
         }
         // Without a queue, the fastest commit takes at most two flushes and round trips, and others twice as long.

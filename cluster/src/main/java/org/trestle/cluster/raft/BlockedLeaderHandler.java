@@ -23,7 +23,6 @@ import org.trestle.cluster.transport.PeerTransport;
  */
 final class BlockedLeaderHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BlockedLeaderHandler.class);
-    /** Releases before 1.3 refuse this subject, so their disks do not count. */
     private static final String SUBJECT = "test-flush";
 
     private static final byte[] EMPTY = {};

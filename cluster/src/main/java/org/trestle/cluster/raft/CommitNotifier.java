@@ -52,11 +52,10 @@ final class CommitNotifier {
 
     void receive(Listener listener) {
         transport.onMessage(SUBJECT, (from, body) -> {
-            if (body.readableBytes() >= 2 * Long.BYTES) {
+            if (body.readableBytes() >= 3 * Long.BYTES) {
                 long term = body.readLong();
                 long ifFlushed = body.readLong();
-                // Releases before 1.2 neither send nor read the third number.
-                listener.advance(term, body.readableBytes() >= Long.BYTES ? body.readLong() : 0, ifFlushed);
+                listener.advance(term, body.readLong(), ifFlushed);
             }
         });
     }

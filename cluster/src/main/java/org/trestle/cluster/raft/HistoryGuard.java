@@ -59,9 +59,6 @@ final class HistoryGuard {
     /** How long a node that has just started waits for silent members before it stands for election. */
     private static final Duration STARTUP_DELAY = Duration.ofSeconds(3);
 
-    /** A member of an earlier release has no history that could contradict another. */
-    private static final Report OF_OLDER_RELEASE = new Report(new CommittedHistory(List.of()), null);
-
     /** @param refuted ends with an entry of the recipient in whose place the sender has committed another */
     private record Report(
             CommittedHistory history, @Nullable Span refuted) {
@@ -206,10 +203,6 @@ final class HistoryGuard {
         transport
                 .request(node, ReplicatedLogFactory.HISTORY_SUBJECT, reportFor(node), backoff.requestTimeout())
                 .thenApply(Report::decode)
-                .exceptionallyCompose(
-                        failure -> FailureCauses.cause(failure) instanceof PeerException peer && peer.isUnknownSubject()
-                                ? CompletableFuture.completedFuture(OF_OLDER_RELEASE)
-                                : CompletableFuture.failedFuture(failure))
                 .thenAcceptAsync(report -> compare(member, report), raft.getThreadContext())
                 .whenCompleteAsync(
                         (compared, failure) -> {

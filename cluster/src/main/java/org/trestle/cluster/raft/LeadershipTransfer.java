@@ -36,7 +36,7 @@ final class LeadershipTransfer {
 
     /**
      * The note in the vote requests of a successor, which voters grant although they have just heard the leader. {@link #RELEASE} is not
-     * enough, because it can overtake the leader's last heartbeat. Releases before 1.3 ignore the note.
+     * enough, because it can overtake the leader's last heartbeat.
      */
     static final long SUCCESSOR = 1;
 

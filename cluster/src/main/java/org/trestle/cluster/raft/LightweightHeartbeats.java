@@ -9,7 +9,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -39,7 +38,7 @@ final class LightweightHeartbeats {
      */
     private static final int STABLE_TIMEOUTS = 10;
     /**
-     * The value of the third field of a heartbeat response. It tells the leader that this follower tolerates the longer
+     * The value of the third field of a heartbeat response. It tells a leader of release 1.6.0 that this follower tolerates the longer
      * heartbeat interval that the leader announces in an idle cluster.
      */
     private static final long SUPPORTS_IDLE_DELAY = 1;
@@ -54,14 +53,12 @@ final class LightweightHeartbeats {
     private final long intervalNanos;
     /** For each member, the send time of the latest lightweight heartbeat that it has answered. */
     private final Map<NodeId, Long> answers = new ConcurrentHashMap<>();
-    /** The members that support the longer heartbeat interval for an idle cluster. */
-    private final Set<NodeId> idleCapable = ConcurrentHashMap.newKeySet();
 
     /**
      * The flush times in a member's response.
      *
-     * @param medianNanos is {@link #NO_FLUSH_TIME} if the member is about to stop, or has a release before 1.2
-     * @param currentNanos see {@link TimedLogDisk#flushNanos}; for a release before 1.3, the median
+     * @param medianNanos is {@link #NO_FLUSH_TIME} if the member is about to stop
+     * @param currentNanos see {@link TimedLogDisk#flushNanos}
      */
     private record DiskReport(long medianNanos, long currentNanos) {
         static final DiskReport NONE = new DiskReport(NO_FLUSH_TIME, 0);
@@ -119,7 +116,7 @@ final class LightweightHeartbeats {
     /** @param flushNanos supplies the median flush time that this node reports to its leader, or {@link #NO_FLUSH_TIME} */
     void receive(LongSupplier flushNanos, HeartbeatListener listener) {
         transport.onMessage(HEARTBEAT, (from, body) -> {
-            if (body.readableBytes() < 4 * Long.BYTES) {
+            if (body.readableBytes() < 7 * Long.BYTES) {
                 return;
             }
             long term = body.readLong();
@@ -127,9 +124,9 @@ final class LightweightHeartbeats {
             long age = body.readLong();
             long sent = body.readLong();
             if (follows(from, term)) {
-                long idleDelay = readOptional(body, 0);
-                slowestFlushNanos = readOptional(body, 0);
-                listener.leader(term, commit, age, idleDelay, readOptional(body, MemberClocks.UNSUPPORTED));
+                long idleDelay = body.readLong();
+                slowestFlushNanos = body.readLong();
+                listener.leader(term, commit, age, idleDelay, body.readLong());
                 transport.send(
                         from,
                         ANSWER,
@@ -145,19 +142,15 @@ final class LightweightHeartbeats {
             // Atomix heartbeat, and learns this node's term from the response.
         });
         transport.onMessage(ANSWER, (from, body) -> {
-            if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
+            if (body.readableBytes() >= 6 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
                 long sent = Math.min(body.readLong(), timers.nanos());
                 answers.merge(from, sent, Math::max);
                 clock.acknowledged(MemberIds.member(from), sent);
-                if (readOptional(body, 0) == SUPPORTS_IDLE_DELAY) {
-                    idleCapable.add(from);
-                } else {
-                    idleCapable.remove(from);
-                }
-                long median = readOptional(body, NO_FLUSH_TIME);
-                long current = readOptional(body, median);
+                body.skipBytes(Long.BYTES); // This is SUPPORTS_IDLE_DELAY.
+                long median = body.readLong();
+                long current = body.readLong();
                 diskReports.put(from, new DiskReport(median, Math.max(0, current)));
-                link.recordClock(MemberIds.member(from), readOptional(body, MemberClocks.UNSUPPORTED));
+                link.recordClock(MemberIds.member(from), body.readLong());
             }
         });
     }
@@ -179,11 +172,6 @@ final class LightweightHeartbeats {
     /** Returns the flush time of the slowest member according to the leader, or 0 if it is unknown. */
     long slowestFlushNanos() {
         return slowestFlushNanos;
-    }
-
-    /** Reads a field that earlier releases do not send. */
-    private static long readOptional(ByteBuf body, long absent) {
-        return body.readableBytes() >= Long.BYTES ? body.readLong() : absent;
     }
 
     private static ByteBuf message(int numbers) {
@@ -221,9 +209,7 @@ final class LightweightHeartbeats {
         long now = timers.nanos();
         boolean idleAndHealthy = idle.getAsBoolean()
                 && raft.getCluster().getRemoteMemberStates().stream()
-                        .allMatch(member -> idleCapable.contains(node(member))
-                                && member.getFailureCount() == 0
-                                && !overdue(answers.get(node(member)), now));
+                        .allMatch(member -> member.getFailureCount() == 0 && !overdue(answers.get(node(member)), now));
         if (!idleAndHealthy) {
             lastActive = now;
         }

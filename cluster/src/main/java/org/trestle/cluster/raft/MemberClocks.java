@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * the leader converts with that reading is never too late. Thread-safe.
  */
 final class MemberClocks {
-    /** The limit between nodes of which one has a release before 1.3, and the reading of such a node. */
-    static final long UNSUPPORTED = Long.MAX_VALUE;
+    /** The limit in a message that has none. */
+    static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** The limit for a member that has not responded yet. */
     static final long NO_LEASE = Long.MIN_VALUE;
@@ -41,8 +41,6 @@ final class MemberClocks {
             return NO_LEASE;
         }
         long elapsed = leaderNanos - reading.arrivalNanos;
-        return reading.memberNanos == UNSUPPORTED
-                ? UNSUPPORTED
-                : reading.memberNanos + elapsed - Math.abs(elapsed) / DRIFT_DIVISOR + toleranceNanos;
+        return reading.memberNanos + elapsed - Math.abs(elapsed) / DRIFT_DIVISOR + toleranceNanos;
     }
 }

@@ -9,15 +9,14 @@ import java.nio.ByteBuffer;
 /**
  * Encodes Raft messages. A message consists of a format version, two metadata fields, and the body. The body normally
  * uses Atomix's serialization, which accepts only the classes of its protocol. The most frequent messages also have a
- * compact format ({@link CompactRaftCodec}). Each request states that its sender can read the compact format, and a
- * node sends compact requests to a peer once that peer has sent it a compact response.
+ * compact format ({@link CompactRaftCodec}).
  */
 final class RaftCodec {
     static final byte VERSION = 1;
 
     /**
-     * The value of {@link Envelope#second} with which a request announces that its sender can read the compact message
-     * format ({@link CompactRaftCodec}).
+     * The value of {@link Envelope#second} in a request without a lease limit. Release 1.6.0 answers a request with 0 only
+     * in Atomix's serialization.
      */
     static final long READS_COMPACT = 1;
 
@@ -35,24 +34,19 @@ final class RaftCodec {
      * @param first in an append request, the nanoseconds since the leader's last quorum contact; in a pre-vote request,
      *     1 if the leader refuses connections; in a response to a client, the leader's term
      * @param second in a response to a client, the leader's commit index; in a request, either {@link #READS_COMPACT}
-     *     or 0, or a {@linkplain MemberClocks#leaseLimit lease limit}, which implies the former. Earlier releases take a
-     *     value that they do not know for 0
+     *     or a {@linkplain MemberClocks#leaseLimit lease limit}. A request of a node to itself has 0
      */
     record Envelope(Object message, long first, long second) {
         static Envelope ofRequest(Object message, long note, long leaseLimit) {
-            return new Envelope(message, note, leaseLimit == MemberClocks.UNSUPPORTED ? READS_COMPACT : leaseLimit);
-        }
-
-        boolean senderReadsCompact() {
-            return second != 0;
+            return new Envelope(message, note, leaseLimit == MemberClocks.NO_LIMIT ? READS_COMPACT : leaseLimit);
         }
 
         long leaseLimit() {
-            return second == 0 || second == READS_COMPACT ? MemberClocks.UNSUPPORTED : second;
+            return second == 0 || second == READS_COMPACT ? MemberClocks.NO_LIMIT : second;
         }
 
-        long clockReading() {
-            return first == HAS_CLOCK ? second : MemberClocks.UNSUPPORTED;
+        boolean hasClock() {
+            return first == HAS_CLOCK;
         }
     }
 
@@ -75,13 +69,10 @@ final class RaftCodec {
                 .array();
     }
 
-    /**
-     * Encodes a message in the compact format if the receiver can read that format and the message type supports it.
-     * Otherwise uses Atomix's serialization.
-     */
+    /** Encodes a message in the compact format if its type has one, and otherwise with Atomix's serialization. */
     @SuppressWarnings("ByteBufferBackingArray") // The compact codec allocates a buffer of exactly the right size.
-    static byte[] encode(Envelope envelope, boolean receiverReadsCompact) {
-        ByteBuffer compact = receiverReadsCompact ? CompactRaftCodec.encode(envelope.message()) : null;
+    static byte[] encode(Envelope envelope) {
+        ByteBuffer compact = CompactRaftCodec.encode(envelope.message());
         if (compact == null) {
             return encode(envelope.message(), envelope.first(), envelope.second());
         }

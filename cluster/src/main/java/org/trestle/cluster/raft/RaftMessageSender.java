@@ -17,9 +17,7 @@ import io.atomix.protocols.raft.protocol.ReconfigureRequest;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +45,6 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private final QuorumContactTracker clock;
     private final MemberClocks memberClocks;
     private final LeaderLossDetector loss;
-    private final Set<MemberId> compactReaders = ConcurrentHashMap.newKeySet();
     private volatile @Nullable RaftContext context;
     private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
     private volatile @Nullable HistoryGuard history;
@@ -123,8 +120,8 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     private <T> CompletableFuture<T> sendNow(MemberId to, Object message, Class<T> answer) {
         long sent = timers.nanos();
         return request(to, message).thenApply(envelope -> {
-            if (RaftCodec.carriesClock(envelope.message())) {
-                recordClock(to, envelope.clockReading());
+            if (envelope.hasClock()) {
+                recordClock(to, envelope.second());
             }
             recordResponse(to, message, envelope.message(), sent);
             return answer.cast(envelope.message());
@@ -176,21 +173,11 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
         if (to.id().equals(transport.self().value())) {
             return within(timeout(to, message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }
-        long leaseLimit = renewsLease(message) ? leaseLimit(to, note) : MemberClocks.UNSUPPORTED;
-        byte[] encoded =
-                RaftCodec.encode(RaftCodec.Envelope.ofRequest(message, note, leaseLimit), compactReaders.contains(to));
+        long leaseLimit = renewsLease(message) ? leaseLimit(to, note) : MemberClocks.NO_LIMIT;
+        byte[] encoded = RaftCodec.encode(RaftCodec.Envelope.ofRequest(message, note, leaseLimit));
         return (message instanceof AppendRequest || message instanceof CommandRequest ? entries : transport)
                 .request(MemberIds.node(to), SUBJECT, encoded, timeout(to, message))
                 .toCompletableFuture()
-                .whenComplete((bytes, failure) -> {
-                    if (failure != null) {
-                        // The request failed, so stop using the compact message format for this member. It may have
-                        // restarted with an older release that cannot read that format.
-                        compactReaders.remove(to);
-                    } else if (RaftCodec.isCompact(bytes)) {
-                        compactReaders.add(to);
-                    }
-                })
                 .thenApply(bytes -> {
                     RaftCodec.Envelope envelope = RaftCodec.decode(bytes);
                     if (RETIRED.equals(envelope.message())) {

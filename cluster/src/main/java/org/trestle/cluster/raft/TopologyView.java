@@ -37,11 +37,6 @@ final class TopologyView {
         return longest;
     }
 
-    /** Returns whether several requests may be in flight over this distance. Only an upgrade in progress prevents that. */
-    boolean allowsPipelining(long distanceNanos) {
-        return distanceNanos > 0 || topology.sharesFlushes();
-    }
-
     boolean mayDiscard(long index) {
         return topology.mayDiscard(index);
     }

@@ -9,7 +9,7 @@ import org.trestle.cluster.log.LastEntry;
 /**
  * What a member tells the others about itself. It needs no quorum to do so.
  *
- * @param log the end of its log; null while it is opening the log, or if it runs a release without takeovers
+ * @param log the end of its log; null while it is opening the log
  * @param vouches whether it has served a moment ago, or an operator has confirmed on it that no site has taken over
  * @param takeoverBy the node whose takeover it is waiting for or carrying out, or null
  * @param proof the signed {@link Takeover} if the member is superseded, and otherwise empty
@@ -22,9 +22,6 @@ public record MemberReport(
         @Nullable NodeId takeoverBy,
         byte[] proof) {
     static final String SUBJECT = "takeover.report";
-
-    /** Stands for a member that does not know the request. It vouches, so that it cannot hold up a rolling upgrade. */
-    static final MemberReport OF_OLDER_RELEASE = new MemberReport(Placement.NONE, null, false, true, null, new byte[0]);
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 

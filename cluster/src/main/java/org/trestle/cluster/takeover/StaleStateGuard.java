@@ -22,7 +22,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.base.error.FailureCauses;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.MembershipException;
@@ -32,7 +31,6 @@ import org.trestle.cluster.log.LastEntry;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.pki.SignedStatement;
-import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TransportIdentity;
 
@@ -431,9 +429,6 @@ public final class StaleStateGuard implements AutoCloseable {
             if (!member.id().equals(identity.node())) {
                 CompletionStage<Void> answered = request(member.id(), MemberReport.SUBJECT)
                         .thenApply(MemberReport::decode)
-                        .exceptionallyCompose(failure -> isUnknownSubject(failure)
-                                ? CompletableFuture.completedFuture(MemberReport.OF_OLDER_RELEASE)
-                                : CompletableFuture.failedFuture(failure))
                         .thenAccept(report -> {
                             reports.put(member.id(), report);
                             onReport.accept(report);
@@ -443,11 +438,6 @@ public final class StaleStateGuard implements AutoCloseable {
             }
         }
         return all.thenApply(done -> reports);
-    }
-
-    /** The handler of a report never fails, so a failure means that the member has none. */
-    private static boolean isUnknownSubject(Throwable failure) {
-        return FailureCauses.cause(failure) instanceof PeerException peer && peer.kind() == PeerException.Kind.FAILED;
     }
 
     private CompletionStage<byte[]> request(NodeId member, String subject) {

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -57,7 +56,7 @@ public final class FeatureLevelProbe {
     /** Asks the member at this address. Blocks. */
     public Result probe(NodeAddress member) {
         try {
-            int version = answeredVersion(member);
+            int version = greet(member);
             if (version < Cluster.OLDEST_LEVEL) {
                 return Result.BELOW_OLDEST_LEVEL;
             }
@@ -68,22 +67,14 @@ public final class FeatureLevelProbe {
         }
     }
 
-    private int answeredVersion(NodeAddress member) throws IOException {
-        try {
-            return greet(member, VERSION);
-        } catch (EOFException closed) {
-            return greet(member, FIRST_VERSION); // Release 0.1.0 answers only a greeting with its own version.
-        }
-    }
-
-    /** Sends a greeting with this version, and returns the version in the answer. */
-    private int greet(NodeAddress member, int version) throws IOException {
+    /** Sends the greeting, and returns the version in the answer. */
+    private int greet(NodeAddress member) throws IOException {
         try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
             socket.connect(new InetSocketAddress(member.host(), member.port()), TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             ByteBuf greeting = Unpooled.buffer();
             FrameWireFormat.head(greeting, FrameKind.HELLO, "", 0, 3);
-            greeting.writeByte(version).writeByte(PeerLinkType.REQUESTS.code()).writeByte(FIRST_VERSION);
+            greeting.writeByte(VERSION).writeByte(PeerLinkType.REQUESTS.code()).writeByte(FIRST_VERSION);
             socket.getOutputStream().write(ByteBufUtil.getBytes(greeting));
 
             DataInputStream answer = new DataInputStream(socket.getInputStream());

@@ -32,7 +32,7 @@ final class FrameWireFormat {
      * A value for the optional fourth byte of a link's greeting (its first frame). The next two bytes hold the number
      * of the sender's event loop, and the receiver is asked to read the link on its own event loop with the same
      * number. With the loops paired in this way, acknowledgements arrive directly on the loop that waits for them, and
-     * no second thread has to be woken. Earlier releases ignore this value.
+     * no second thread has to be woken.
      */
     static final int PAIRED_LINK = 2;
 
@@ -46,7 +46,7 @@ final class FrameWireFormat {
      */
     static final int INSTANCE_BYTES = Long.BYTES + 1;
 
-    /** The byte that follows them if a {@link #CONTROL_LINK} carries the log. Earlier releases ignore it. */
+    /** The byte that follows them if a {@link #CONTROL_LINK} carries the log. */
     static final int LOG_LINK = 3;
 
     /** The verdict for an admitted instance. Any other is the time in nanoseconds since its rival was last heard. */

@@ -89,7 +89,7 @@ public final class InProcessNetwork implements AutoCloseable {
         cut.add(List.of(b, a));
     }
 
-    /** Drops one-way messages with this {@code subject}, as for a release that does not know it. */
+    /** Drops one-way messages with this {@code subject}. */
     public void dropMessages(String subject) {
         dropMessages.add(subject);
     }

@@ -168,7 +168,7 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void olderMembersGetFullHeartbeats() {
+    void membersWhoseAnswersAreLostGetFullHeartbeats() {
         try (LogCluster nodes = nodes(10).form(3)) {
             nodes.hub.dropMessages(LightweightHeartbeats.ANSWER);
             nodes.pause(Duration.ofSeconds(1));

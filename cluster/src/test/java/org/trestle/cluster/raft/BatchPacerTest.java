@@ -12,8 +12,7 @@ final class BatchPacerTest {
 
     /** Returns a pacer that has measured these commit times, and has sent a batch at time 0. */
     private BatchPacer pacer(int bytesInFlight, int... commitMillis) {
-        BatchPacer pacer =
-                new BatchPacer(new TopologyView(), () -> spanMillis * MILLISECOND, () -> flushMillis * MILLISECOND);
+        BatchPacer pacer = new BatchPacer(() -> spanMillis * MILLISECOND, () -> flushMillis * MILLISECOND);
         for (int millis : commitMillis) {
             pacer.committed(millis * MILLISECOND, 0);
         }

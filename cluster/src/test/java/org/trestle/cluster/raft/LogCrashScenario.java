@@ -351,7 +351,7 @@ final class LogCrashScenario {
         running.nodes.get(VICTIM).transport.addresses(cluster.addressBook);
         transport.handle(
                 ReplicatedLogFactory.HISTORY_SUBJECT, (from, history) -> CompletableFuture.completedFuture(history));
-        byte[] encoded = RaftCodec.encode(new RaftCodec.Envelope(request, 0, 0), false);
+        byte[] encoded = RaftCodec.encode(request, 0, 0);
         return RaftCodec.decode(running.await(
                         "a request",
                         transport.request(victim().id, RaftMessageSender.SUBJECT, encoded, TIMEOUT),

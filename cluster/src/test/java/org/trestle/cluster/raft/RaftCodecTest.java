@@ -1,7 +1,6 @@
 package org.trestle.cluster.raft;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -59,17 +58,13 @@ final class RaftCodecTest {
         for (int round = 0; round < 200; round++) {
             for (Object message : frequentMessages()) {
                 Envelope sent = new Envelope(message, number(), number());
-                byte[] compact = RaftCodec.encode(sent, true);
+                byte[] compact = RaftCodec.encode(sent);
                 assertTrue(RaftCodec.isCompact(compact));
-                assertArrayEquals(RaftCodec.encode(sent, false), RaftCodec.encode(RaftCodec.decode(compact), false));
+                Envelope received = RaftCodec.decode(compact);
+                assertArrayEquals(
+                        RaftCodec.encode(message, sent.first(), sent.second()),
+                        RaftCodec.encode(received.message(), received.first(), received.second()));
             }
-        }
-    }
-
-    @Test
-    void anEarlierReleaseGetsTheFirstVersion() {
-        for (Object message : frequentMessages()) {
-            assertEquals(RaftCodec.VERSION, RaftCodec.encode(new Envelope(message, 0, 0), false)[0]);
         }
     }
 
@@ -83,14 +78,14 @@ final class RaftCodecTest {
                 new CommandResponse(Status.ERROR, error, 0, 0, null, 0),
                 new AppendResponse(Status.ERROR, error, 0, false, 0),
                 new AppendRequest(1, "00000000000000aa", 0, 0, entries, 0))) {
-            assertFalse(RaftCodec.isCompact(RaftCodec.encode(new Envelope(message, 0, 0), true)));
+            assertFalse(RaftCodec.isCompact(RaftCodec.encode(new Envelope(message, 0, 0))));
         }
     }
 
     @Test
     void aTruncatedMessageIsRejected() {
         for (Object message : frequentMessages()) {
-            byte[] whole = RaftCodec.encode(new Envelope(message, 0, 0), true);
+            byte[] whole = RaftCodec.encode(new Envelope(message, 0, 0));
             for (int length = 0; length < whole.length; length++) {
                 byte[] truncated = Arrays.copyOf(whole, length);
                 RuntimeException failure = assertThrows(RuntimeException.class, () -> RaftCodec.decode(truncated));
@@ -104,11 +99,11 @@ final class RaftCodecTest {
         int rejected = 0;
         for (int round = 0; round < 2000; round++) {
             for (Object message : frequentMessages()) {
-                byte[] damaged = RaftCodec.encode(new Envelope(message, 0, 0), true);
+                byte[] damaged = RaftCodec.encode(new Envelope(message, 0, 0));
                 damaged[random.nextInt(1, damaged.length)] = (byte) random.nextInt();
                 try {
                     // A damaged byte of the leader's ID decodes to a replacement character of three bytes.
-                    int length = RaftCodec.encode(RaftCodec.decode(damaged), true).length;
+                    int length = RaftCodec.encode(RaftCodec.decode(damaged)).length;
                     assertTrue(length <= 3 * damaged.length);
                 } catch (IllegalArgumentException | BufferUnderflowException malformed) {
                     rejected++;

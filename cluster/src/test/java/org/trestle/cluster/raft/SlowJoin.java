@@ -13,7 +13,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.log.CatchUpMonitor;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.log.MemberTopology;
 import org.trestle.cluster.log.ReplicatedLogFactory.Start;
 import org.trestle.cluster.raft.EngineCluster.Node;
 
@@ -27,19 +26,12 @@ public final class SlowJoin {
         SimWorld.begin(seed);
         EngineCluster cluster = new EngineCluster(directory, LogTuning.LAN, seed);
         // With large segments, no snapshot replaces the log.
-        cluster.sizeFactor = 128;
-        // The simulated links have no limit of bandwidth, so they are slow only without pipelining, as during an
-        // upgrade.
-        cluster.topology = new MemberTopology() {
-            @Override
-            public boolean sharesFlushes() {
-                return false;
-            }
-        };
+        cluster.sizeFactor = 1024;
         try {
             cluster.form();
             Node writer = cluster.alive().get(0);
-            for (int i = 1; i <= 400; i++) {
+            // The leader sends 512 KiB per round trip, so this log takes about 45 s.
+            for (int i = 1; i <= 2400; i++) {
                 cluster.await("a command", writer.log().submit(command(i, 33_000)), Duration.ofSeconds(5));
             }
             Node fresh = cluster.start(4, Start.JOIN);
@@ -50,7 +42,7 @@ public final class SlowJoin {
                             cluster.timers, fresh.log()::catchUpProgress, lines::add)
                     .report(fresh.log().join(List.of(writer.id)))
                     .toCompletableFuture();
-            for (int i = 401; i < 1000 && !joined.isDone(); i++) {
+            for (int i = 2401; i < 3000 && !joined.isDone(); i++) {
                 writer.log().submit(command(i, 10));
                 cluster.timers.advance(Duration.ofMillis(500));
             }

@@ -147,10 +147,9 @@ final class GreetingTest {
         }
     }
 
-    /** The peers are of 0.1.0, of 1.3.0, and of 1.4.0, 1.5.0 and 1.6.0 at the level before their own and at their own. */
+    /** The peers are of 1.3.0, and of 1.4.0, 1.5.0 and 1.6.0 at the level before their own and at their own. */
     @ParameterizedTest
     @CsvSource({
-        "1, 1, BELOW_OLDEST_LEVEL",
         "2, 2, BELOW_OLDEST_LEVEL",
         "10, 2, BELOW_OLDEST_LEVEL",
         "10, 10, BELOW_OLDEST_LEVEL",

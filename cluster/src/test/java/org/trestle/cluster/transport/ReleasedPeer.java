@@ -21,9 +21,6 @@ import org.trestle.base.address.NodeAddress;
 final class ReleasedPeer implements AutoCloseable {
     private static final long INSTANCE = 7;
 
-    /** The version of 0.1.0, which closes the connection without an answer if a greeting has another one. */
-    private static final int FIRST_VERSION = 1;
-
     /** The subjects of the frames that have arrived. */
     final Set<String> subjects = ConcurrentHashMap.newKeySet();
 
@@ -64,9 +61,6 @@ final class ReleasedPeer implements AutoCloseable {
                 long id = frame.readLong();
                 if (kind == FrameKind.HELLO) {
                     int offered = frame.readUnsignedByte();
-                    if (newest == FIRST_VERSION && offered != newest) {
-                        return null;
-                    }
                     int common = Math.min(newest, offered);
                     ByteBuf greeting = Unpooled.buffer()
                             .writeByte(common >= oldest ? common : newest)

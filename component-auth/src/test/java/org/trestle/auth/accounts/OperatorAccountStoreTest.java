@@ -95,14 +95,4 @@ final class OperatorAccountStoreTest {
                 Change.of().put(OperatorAccountStore.TABLE, "ops", row).build()));
         assertThrows(IllegalStateException.class, () -> operators.keys("ops"));
     }
-
-    /**
-     * Nodes of 0.1.0 list and delete the rows of {@code users}, and delete account data that belongs to none of them.
-     */
-    @Test
-    void operatorAccountsAreInvisibleToOlderNodes() throws Exception {
-        got(operators.add("ops", Operator.Role.ADMIN, "5 m² Garten"));
-        assertEquals(List.of(), tables.rows(ReplicatedAccountStore.TABLE));
-        assertTrue(tables.names().stream().noneMatch(name -> name.startsWith(Accounts.DATA_TABLE_PREFIX)));
-    }
 }

@@ -273,7 +273,7 @@ final class CustodyReplicator {
                 hasAll ? knownLoss : CustodyUpdate.INCOMPLETE,
                 added,
                 settled.stream().limit(MAX_SETTLED_PER_UPDATE).toList(),
-                cluster.level() >= Cluster.LEVEL_CUSTODY_EPOCHS ? to.epoch() : CustodyUpdate.ANY_EPOCH);
+                to.epoch());
         int transfer = transfers;
         int coveredTasks = hasAll ? awaitingUpdate.size() : 0;
         isSending = true;

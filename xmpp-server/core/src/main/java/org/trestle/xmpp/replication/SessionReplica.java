@@ -55,9 +55,6 @@ final class SessionReplica {
     /** The record of an entry of the {@link ReplayJournal}. */
     private static final int ACCEPTED = 25;
 
-    /** Only release 1.5.0 sends this record; see {@link ReplayJournal#skipMark}. */
-    private static final int MARK = 26;
-
     /** The record of one changed attribute. */
     private static final int ATTRIBUTE = 30;
 
@@ -267,7 +264,6 @@ final class SessionReplica {
                 }
             }
             case ACCEPTED -> replayJournal().applyAdded(in);
-            case MARK -> ReplayJournal.skipMark(in);
             case REMOVED -> remove(BitSet.valueOf(bytes(in)));
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));

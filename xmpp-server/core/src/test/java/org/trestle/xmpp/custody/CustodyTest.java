@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.callbridge.Secret;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
@@ -141,24 +140,6 @@ final class CustodyTest extends SmallMemoryCluster {
         late.forEach(handler::apply);
 
         assertEquals(0, used(1, SessionBudgets.SESSION_REPLICAS));
-    }
-
-    @Test
-    @Tag("slow")
-    @Tag("selection")
-    void anUpdateBelowFeatureLevelTwelveEndsWithItsIds() throws Exception {
-        cluster.nodes.forEach(each -> each.maxLevel = Cluster.LEVEL_CUSTODY);
-        List<Long> epochs = new CopyOnWriteArrayList<>();
-        var handler = cluster.node(1).answers.get(UPDATES);
-        cluster.node(1).answers.put(UPDATES, request -> {
-            epochs.add(CustodyUpdate.decode(request).standbyEpoch());
-            return handler.apply(request);
-        });
-        owe(Sender.COMPONENT_WITH_SEQUENCES, "first");
-        lose(0);
-
-        expectOnlyAtGateway("first");
-        assertEquals(Set.of(CustodyUpdate.ANY_EPOCH), Set.copyOf(epochs));
     }
 
     @Test

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -13,15 +12,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
-import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 
-/** The encodings that a node of release 1.5.0 writes and expects. */
+/** The encodings that a node of release 1.6.0 writes and expects. */
 final class SessionReplicaTest {
-    private static final int MARK = 26;
     private static final int HANDLED = 7;
     private static final int OFFSET = 2;
     private static final int NUMBER = HANDLED + 1 + OFFSET;
@@ -53,28 +50,6 @@ final class SessionReplicaTest {
 
         assertEquals(expected, frame);
         assertHasStanza(SessionReplica.readTransfer(ByteBufUtil.getBytes(frame)));
-    }
-
-    @Test
-    void theMarksInASnapshotAndInRecordsAreSkipped() {
-        original.journal(journal);
-        original.writeSnapshot(frame);
-        frame.setByte(frame.writerIndex() - 1, 1); // A snapshot ends with the number of marks.
-        writeMark(frame);
-        writeMark(frame.writeByte(MARK));
-
-        SessionReplica replica = SessionReplica.readSnapshot(frame);
-        replica.applyRecord(frame);
-
-        assertFalse(frame.isReadable());
-        assertHasStanza(replica);
-    }
-
-    private static void writeMark(ByteBuf out) {
-        ByteBuf routed = Unpooled.buffer();
-        StanzaCodec.write(routed, STANZA);
-        StanzaCodec.number(out.writeInt(NUMBER), routed.readableBytes());
-        out.writeBytes(routed);
     }
 
     private static void assertHasStanza(SessionReplica replica) {

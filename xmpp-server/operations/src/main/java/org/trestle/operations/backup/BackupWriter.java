@@ -27,12 +27,9 @@ import org.trestle.runtime.shell.ConsoleException;
  * unreadable file.
  */
 final class BackupWriter {
+    /** The format of old backups, which have no sections. It is only read. */
     static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /**
-     * The file format version for backups that contain a {@link BackupSection}. Earlier releases cannot read sections;
-     * this version number makes them reject the file instead of restoring only part of it.
-     */
     static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
 
     /** The name of the last section, whose entries describe the items that the backup lacks. It is absent if there are none. */
@@ -56,8 +53,7 @@ final class BackupWriter {
         TablesSnapshot tables = selection.tables();
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
-        boolean hasSections = !sections.isEmpty() || !absent.isEmpty();
-        out.writeByte((hasSections ? FORMAT_WITH_SECTIONS : FORMAT).version());
+        out.writeByte(FORMAT_WITH_SECTIONS.version());
         contents.write(out);
         for (String table : order(tables)) {
             rows(out, table, rowsToSave(tables, table));
@@ -84,9 +80,7 @@ final class BackupWriter {
             }
             out.writeBoolean(false);
         }
-        if (hasSections) {
-            out.writeUTF("");
-        }
+        out.writeUTF("");
         out.flush();
         encrypted.close();
         return BackupSummary.of(contents, tables, items, missing);

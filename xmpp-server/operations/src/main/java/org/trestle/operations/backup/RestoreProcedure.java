@@ -256,11 +256,6 @@ final class RestoreProcedure {
                     "a trial needs a new node, and this one has users, call bridges or a restored backup. Use a spare machine, or "
                             + setAside);
         }
-        if (cluster.level() < Cluster.LEVEL_TRIAL_RESTORE) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a member runs an earlier release, which would not be isolated; upgrade all nodes. Nothing was changed");
-        }
     }
 
     private List<String> describeContacts() {

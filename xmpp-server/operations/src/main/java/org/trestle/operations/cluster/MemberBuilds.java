@@ -13,7 +13,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.shell.BuildInfo;
 
-/** Asks the members for their version and commit. Versions before 1.0.0 do not know the RPC. Thread-safe. */
+/** Asks the members for their version and commit. Thread-safe. */
 final class MemberBuilds {
     private static final String SUBJECT = "build";
 

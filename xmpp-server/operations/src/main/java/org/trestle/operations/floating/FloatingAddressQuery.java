@@ -45,9 +45,6 @@ public final class FloatingAddressQuery {
 
     /** Never fails. The result omits the nodes that do not answer. */
     public CompletionStage<FloatingAddresses> query() {
-        if (cluster.level() < Cluster.LEVEL_FLOATING_ADDRESSES) {
-            return CompletableFuture.completedFuture(FloatingAddresses.NONE);
-        }
         Map<NodeId, HostReport> hosts = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(cluster.status().servers().stream()
                         .filter(Peer::up)

@@ -67,7 +67,7 @@ public final class HalfOpenConnections implements AutoCloseable {
         health = new BackgroundTaskHealth("floating-addresses", metrics);
         replicator = new EndpointReplicator(
                 cluster::self,
-                () -> cluster.hasValidLease() && cluster.level() >= Cluster.LEVEL_FLOATING_ADDRESSES,
+                cluster::hasValidLease,
                 (node, update) -> cluster.rpc().call(node, EndpointUpdate.SUBJECT, update.encode()));
         replicas = new EndpointReplicaStore(node -> cluster.standbys().epochOf(node));
         prober = new SocketProber(sockets, address -> network.refresh().isReachableAt(address), metrics);

@@ -171,8 +171,7 @@ public final class OptionsCheck implements Subsystem {
             findings.add(DiagnosticFinding.notVerified(
                     Layer.CLUSTER,
                     Set.of(),
-                    "the options of " + String.join(", ", reports.silent())
-                            + " were not compared: no answer, or a release before 1.6.0",
+                    "the options of " + String.join(", ", reports.silent()) + " were not compared: no answer",
                     "run \"xmpp doctor\" again, or compare the configuration files yourself"));
         }
         findings.addAll(ReloadStateFile.findings(Stream.of(data.resolve("connector.conf"))));

@@ -3,8 +3,6 @@ package org.trestle.operations.restart;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,10 +19,9 @@ import org.trestle.runtime.shell.ConsoleException;
  * @param home the directory of the distribution, or null if the launcher was not used
  * @param arguments the arguments of the node's {@code trestle run}
  * @param environment the node's variables, to which its file may refer
- * @param userPrefix the command prefix that switches to the node's user; empty if this process has that user
  */
 public record InstalledConfigCheck(
-        @Nullable String home, Programs.Arguments arguments, Map<String, String> environment, List<String> userPrefix) {
+        @Nullable String home, Programs.Arguments arguments, Map<String, String> environment) {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** These would give the check the node's heap, agents and log files. */
@@ -33,7 +30,7 @@ public record InstalledConfigCheck(
 
     /** Returns the check that a node runs for itself, which also has the restrictions of its systemd unit. */
     public static InstalledConfigCheck ofThisProcess(Programs.Arguments arguments) {
-        return new InstalledConfigCheck(System.getProperty("trestle.home"), arguments, System.getenv(), List.of());
+        return new InstalledConfigCheck(System.getProperty("trestle.home"), arguments, System.getenv());
     }
 
     /** Throws if the check fails or cannot run. A node without a file has nothing to check. Blocks. */
@@ -46,9 +43,7 @@ public record InstalledConfigCheck(
             throw notChecked(
                     new IOException("bin/trestle has not started the node, so the installed release is unknown"));
         }
-        List<String> shell = new ArrayList<>(userPrefix);
-        shell.addAll(List.of("/bin/sh", "-s"));
-        ProcessBuilder builder = new ProcessBuilder(shell);
+        ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-s");
         builder.environment().clear();
         Subprocess check;
         try {
@@ -66,7 +61,7 @@ public record InstalledConfigCheck(
         }
     }
 
-    static ConsoleException notChecked(IOException reason) {
+    private static ConsoleException notChecked(IOException reason) {
         return new ConsoleException(
                 ErrorCategory.CONFLICT,
                 "this node keeps running, because its configuration could not be checked: " + reason.getMessage()
@@ -74,7 +69,7 @@ public record InstalledConfigCheck(
                 reason);
     }
 
-    /** The variables are set by the script, because they may be secret, and must not affect a program that runs as root. */
+    /** The variables are set by the script, because they may be secret. */
     private String script(String installation, Path config) {
         Path data = arguments.data();
         return environment.entrySet().stream()

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -70,21 +69,8 @@ final class LocalNode implements RestartTarget {
     }
 
     @Override
-    public String execute(String command) throws ConsoleException {
-        ByteArrayOutputStream shown = new ByteArrayOutputStream();
-        call(data, command, new FilterOutputStream(Programs.utf8(FileDescriptor.err)) {
-            @Override
-            public void write(int value) throws IOException {
-                write(new byte[] {(byte) value}, 0, 1);
-            }
-
-            @Override
-            public void write(byte[] bytes, int offset, int length) throws IOException {
-                out.write(bytes, offset, length);
-                shown.write(bytes, offset, length);
-            }
-        });
-        return shown.toString(UTF_8);
+    public void execute(String command) throws ConsoleException {
+        call(data, command, Programs.utf8(FileDescriptor.err));
     }
 
     private static Map<String, @Nullable Object> call(Path data, String command, OutputStream progress)
@@ -109,15 +95,6 @@ final class LocalNode implements RestartTarget {
                         .orElse(ErrorCategory.BUSY),
                 String.valueOf(
                         result.getOrDefault("error", output.toString(UTF_8).strip())));
-    }
-
-    @Override
-    public void checkConfiguration() throws ConsoleException {
-        try {
-            RunningProcess.in(data).configCheck().require();
-        } catch (IOException unknown) {
-            throw InstalledConfigCheck.notChecked(unknown);
-        }
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.TimeArgument;
@@ -28,9 +29,6 @@ final class NodeRestart {
     private static final Duration MAX_OPTION_TIME = Duration.ofDays(7);
     private static final String TAKE = "node restart-slot take";
     private static final String SLOT_STATUS = "node restart-slot status";
-
-    /** With this warning, release 1.5.0 takes the slot although it could not start its check, as after an update of Java. */
-    private static final String NOT_CHECKED = "the configuration was not checked";
 
     private static final String DRAIN_CONTINUES = ". The drain continues";
 
@@ -71,17 +69,11 @@ final class NodeRestart {
                 + (request.has(WAIT) ? " " + WAIT + " " + time(WAIT, "") : "");
         String drainTime = time(DRAIN, "60s");
         Member before = member();
+        requireSupportedRelease(before);
         request.progress("checking the configuration");
-        String slotHelp = slotHelp(before);
-        // The release that has this option also checks its configuration when it takes the slot.
-        if (!slotHelp.contains("--unconditional") && !request.has(FORCE)) {
-            node.checkConfiguration();
-        }
         long endedCalls;
         try {
-            if (!slotHelp.isEmpty()) {
-                prepare(before, take, drainTime);
-            }
+            prepare(before, take, drainTime);
             endedCalls = relayedCalls(before);
             if (endedCalls > 0) {
                 request.progress("WARNING: the restart ends " + callsText(endedCalls));
@@ -93,6 +85,18 @@ final class NodeRestart {
         }
         return Confirmation.of(
                 verify(before) + (endedCalls > 0 ? ". The restart has ended " + callsText(endedCalls) : ""));
+    }
+
+    /** Such a member may not check the upgrade before it stops, and the installed release would then refuse to start. */
+    private static void requireSupportedRelease(Member member) throws ConsoleException {
+        String version = String.valueOf(member.fields().get("version"));
+        if (!member.alone() && version.matches("1\\.[0-5]\\..*")) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    member.name() + " was not restarted, because it runs version " + version
+                            + ", and a rolling upgrade needs " + Cluster.PREVIOUS_RELEASE
+                            + ". Upgrade every node to that release first, or stop all nodes, and start them with this one");
+        }
     }
 
     /** A node that cannot count its calls may be the one that most needs a restart, so that is no obstacle. */
@@ -119,21 +123,6 @@ final class NodeRestart {
                 + "s";
     }
 
-    /** Returns an empty string for a standalone node of a release that has no restart slot. */
-    private String slotHelp(Member member) throws ConsoleException {
-        try {
-            return String.valueOf(node.query(TAKE + " --help").get("text"));
-        } catch (ConsoleException unknown) {
-            if (member.alone()) {
-                return "";
-            }
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "this node cannot take turns with the others, so it was not restarted: " + unknown.getMessage(),
-                    unknown);
-        }
-    }
-
     private void prepare(Member member, String take, String drainTime) throws ConsoleException {
         Map<String, @Nullable Object> slot = node.query(SLOT_STATUS);
         boolean isRepair = request.has(FORCE) || slot.containsKey("incompleteHere");
@@ -141,7 +130,7 @@ final class NodeRestart {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, member.name() + " was not restarted, because " + slot.get("blocked"));
         }
-        String progress = node.execute(take);
+        node.execute(take);
         List<String> steps = new ArrayList<>();
         boolean drains = !member.alone() && member.serves() && !member.is("witness");
         if (drains && !member.is("draining")) {
@@ -152,19 +141,11 @@ final class NodeRestart {
             steps.add("node restart-slot release");
         }
         undo.set(steps);
-        checkIfSkipped(progress);
         if (drains) {
             drain(member, drainTime);
             // Another node may have failed during the drain.
             requireNotCanceled();
-            checkIfSkipped(node.execute(take));
-        }
-    }
-
-    private void checkIfSkipped(String progress) throws ConsoleException {
-        if (progress.contains(NOT_CHECKED)) {
-            request.progress("checking the configuration in place of the node");
-            node.checkConfiguration();
+            node.execute(take);
         }
     }
 

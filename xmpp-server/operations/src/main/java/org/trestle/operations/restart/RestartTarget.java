@@ -11,11 +11,8 @@ interface RestartTarget {
     /** Runs a console command, and returns its JSON result. Throws if the command fails, or if no node answers. */
     Map<String, @Nullable Object> query(String command) throws ConsoleException;
 
-    /** Like {@link #query}, but shows the command's progress to the operator, and returns that progress. */
-    String execute(String command) throws ConsoleException;
-
-    /** Checks the configuration for a node that cannot do so itself. Throws if the check fails or cannot run. */
-    void checkConfiguration() throws ConsoleException;
+    /** Like {@link #query}, but shows the command's progress to the operator. */
+    void execute(String command) throws ConsoleException;
 
     /** Asks the service manager to restart the node. It may return before the node has stopped. */
     void restart() throws ConsoleException;

@@ -22,7 +22,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.capability.BackupSection;
-import org.trestle.base.io.UnreadableDataException;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.sim.LocalTables;
@@ -108,15 +107,6 @@ final class BackupSectionsTest {
         byte[] file = backup(new ThreeEntries("files"));
         InputStream truncated = afterHeader(Arrays.copyOf(file, file.length - 20_000));
         assertThrows(UnusableFileException.class, () -> BackupSummary.of(new BackupReader(truncated, CIPHER)));
-    }
-
-    @Test
-    void earlierReleasesRefuseOnlyABackupWithSections() throws Exception {
-        BackupWriter.FORMAT
-                .open(new DecryptingInputStream(afterHeader(backup()), CIPHER))
-                .close();
-        InputStream plain = new DecryptingInputStream(afterHeader(backup(new ThreeEntries("files"))), CIPHER);
-        assertThrows(UnreadableDataException.class, () -> BackupWriter.FORMAT.open(plain));
     }
 
     @Test

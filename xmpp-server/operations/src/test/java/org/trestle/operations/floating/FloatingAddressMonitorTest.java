@@ -204,7 +204,7 @@ final class FloatingAddressMonitorTest {
 
     @Test
     void duringAnUpgradeTheHoldersAreShownAndNothingIsRefused() {
-        level = Cluster.LEVEL_FLOATING_ADDRESSES;
+        level = Cluster.OLDEST_LEVEL;
         gatherOnFirst();
         members.forEach(member -> member.handlers.remove("host-report"));
         assertEquals(List.of(), alarmsAfter(SETTLED));

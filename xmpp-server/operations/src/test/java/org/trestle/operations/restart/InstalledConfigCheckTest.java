@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -23,15 +22,14 @@ final class InstalledConfigCheckTest {
     @TempDir
     Path home;
 
-    private void check(String launcher, String... userPrefix) throws IOException, ConsoleException {
+    private void check(String launcher) throws IOException, ConsoleException {
         Path file = Files.writeString(
                 Files.createDirectory(home.resolve("bin")).resolve("trestle"), "#!/bin/sh\n" + launcher + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
         new InstalledConfigCheck(
                         home.toString(),
                         new Programs.Arguments(Path.of("/etc/kim's.conf"), Path.of("/srv/a b")),
-                        Map.of("SITE", "it's $HOME", "TRESTLE_JAVA_OPTS", "-Xms8g", "no.name", ""),
-                        List.of(userPrefix))
+                        Map.of("SITE", "it's $HOME", "TRESTLE_JAVA_OPTS", "-Xms8g", "no.name", ""))
                 .require();
     }
 
@@ -55,14 +53,8 @@ final class InstalledConfigCheckTest {
     }
 
     @Test
-    void aCheckThatCannotStartIsARefusal() {
-        assertNotChecked(() -> check("exit 0", home.resolve("missing").toString()));
-    }
-
-    @Test
     void aCheckWithoutAnInstallationIsARefusal() {
-        assertNotChecked(
-                new InstalledConfigCheck(null, new Programs.Arguments(home, null), Map.of(), List.of())::require);
+        assertNotChecked(new InstalledConfigCheck(null, new Programs.Arguments(home, null), Map.of())::require);
     }
 
     private static void assertNotChecked(Executable check) {

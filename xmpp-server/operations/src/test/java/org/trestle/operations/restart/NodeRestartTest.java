@@ -25,8 +25,7 @@ final class NodeRestartTest implements RestartTarget {
     private final Map<String, String> options = new HashMap<>();
     private final List<String> steps = new ArrayList<>();
     private String state = "FOLLOWER";
-    private String peers = "{'id':'1','name':'a','version':'1.4.0'},{'id':'2'}";
-    private String help = "[--unconditional]";
+    private String peers = "{'id':'1','name':'a','version':'1.6.0'},{'id':'2'}";
     private String slot = "{'holder':null}";
     private String stateAfterwards = state;
     private String slotAfterwards = slot;
@@ -34,7 +33,6 @@ final class NodeRestartTest implements RestartTarget {
     private int interruptedStep;
     private boolean stops = true;
     private boolean stopped;
-    private String progressOfTake = "";
     private int calls;
     private int callsAfterDrain;
     private final RecordingTerminal terminal = new RecordingTerminal();
@@ -43,15 +41,12 @@ final class NodeRestartTest implements RestartTarget {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             member         | take, drain --wait 60s, take, restart
-            of 1.3.0       | check, take, drain --wait 60s, take, restart
             forced         | take --force --wait 600s, drain --wait 5s, take --force --wait 600s, restart
             witness        | take, restart
             alone          | take, restart
-            alone of 1.1.0 | check, restart
             without quorum | take, restart
             """)
     void takesTheStepsThatTheNodeNeeds(String node, String expected) throws Exception {
-        help = node.endsWith("1.3.0") ? "[--force]" : node.endsWith("1.1.0") ? "" : help;
         if (node.equals("forced")) {
             options.putAll(Map.of("--force", "", "--wait", "10m", "--drain", "5"));
             slot = "{'blocked':'b is broken'}";
@@ -63,7 +58,7 @@ final class NodeRestartTest implements RestartTarget {
             state = stateAfterwards = "NO QUORUM";
         }
 
-        assertTrue(restart.run().lines().get(0).startsWith("a has restarted with version 1.4.0"));
+        assertTrue(restart.run().lines().get(0).startsWith("a has restarted with version 1.6.0"));
         assertEquals(expected, String.join(", ", steps));
     }
 
@@ -116,10 +111,9 @@ final class NodeRestartTest implements RestartTarget {
     }
 
     @Test
-    void aCheckThatThePreviousReleaseHasSkippedIsRunInItsPlace() {
-        progressOfTake = "WARNING: the configuration was not checked: Failed to exec spawn helper";
-        failingStep = 2;
-        assertFails("step 2", "take, check, undrain, release");
+    void aMemberOfAnUnsupportedReleaseIsNotTouched() {
+        peers = peers.replace("1.6.0", "1.5.0");
+        assertFails("it runs version 1.5.0, and a rolling upgrade needs 1.6.0", "");
     }
 
     @Test
@@ -171,11 +165,6 @@ final class NodeRestartTest implements RestartTarget {
         String json = "{}";
         if (command.equals("xmpp cluster status")) {
             json = "{'state':'%s','self':'1','peers':[%s]}".formatted(state, peers);
-        } else if (command.endsWith("--help")) {
-            if (help.isEmpty()) {
-                throw new ConsoleException("unknown command");
-            }
-            json = "{'text':'" + help + "'}";
         } else if (command.equals("node status")) {
             json = "{'allocations':" + calls + "}";
         } else if (command.endsWith("status")) {
@@ -187,7 +176,7 @@ final class NodeRestartTest implements RestartTarget {
     }
 
     @Override
-    public String execute(String command) throws ConsoleException {
+    public void execute(String command) throws ConsoleException {
         steps.add(command.replaceFirst("node (restart-slot )?", ""));
         if (steps.size() == failingStep) {
             throw new ConsoleException("step " + failingStep);
@@ -202,12 +191,6 @@ final class NodeRestartTest implements RestartTarget {
                 throw new ConsoleException("a is not empty. The drain continues; see its status");
             }
         }
-        return command.contains("take") ? progressOfTake : "";
-    }
-
-    @Override
-    public void checkConfiguration() throws ConsoleException {
-        execute("check");
     }
 
     @Override

@@ -203,8 +203,6 @@ public record LocalNodeSettings(
     public String text() {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("enabled", enabled);
-        // The "clustering" key is written only because version 0.1.0 requires it; that version ignores the value.
-        values.put("clustering", false);
         values.put("listen", listen);
         if (certificate != null) {
             certificate.write(values);

@@ -133,15 +133,10 @@ public final class ReplayJournal {
         append(new Entry(in.readInt(), in.readInt(), readBytes(in)));
     }
 
-    /** Skips a mark, with which release 1.5.0 can repeat a stanza that waits for a component. Custody keeps such stanzas. */
-    public static void skipMark(ByteBuf in) {
-        readBytes(in.skipBytes(Integer.BYTES));
-    }
-
     public void write(ByteBuf out) {
         StanzaCodec.number(out.writeInt(offset), entries.size());
         entries.forEach(each -> each.write(out));
-        StanzaCodec.number(out, 0); // This is the number of marks.
+        StanzaCodec.number(out, 0); // Release 1.6.0 reads a number of marks here.
     }
 
     public static ReplayJournal read(ByteBuf in) {
@@ -149,9 +144,7 @@ public final class ReplayJournal {
         for (long count = StanzaCodec.number(in); count > 0; count--) {
             journal.applyAdded(in);
         }
-        for (long count = StanzaCodec.number(in); count > 0; count--) {
-            skipMark(in);
-        }
+        StanzaCodec.number(in); // The number of marks is always 0.
         return journal;
     }
 

@@ -88,11 +88,7 @@ final class LatestBackupMonitor implements AlarmTracker.Source {
         BackupSchedule schedule = scheduler.store.schedule();
         State state = scheduler.store.state();
         Cluster cluster = scheduler.node.cluster();
-        // A member of an earlier release does not answer, and may be the one that has the file.
-        if (schedule == null
-                || state == null
-                || state.goodName().isEmpty()
-                || cluster.level() < Cluster.LEVEL_BACKUP_LOOKUP) {
+        if (schedule == null || state == null || state.goodName().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return inspector.find(schedule, state.goodName()).thenApply(presence -> {

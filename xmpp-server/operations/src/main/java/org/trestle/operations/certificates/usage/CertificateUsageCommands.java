@@ -118,8 +118,7 @@ public final class CertificateUsageCommands {
     private UsageReport usage(ConsoleRequest request) throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(RPC), TIMEOUT);
         replies.unresponsive()
-                .forEach(node -> request.progress(
-                        node + " does not respond or runs an earlier release: its certificates are not shown"));
+                .forEach(node -> request.progress(node + " does not respond: its certificates are not shown"));
         Map<CertificateUse.Details, List<NodeUse>> uses = new LinkedHashMap<>();
         replies.rows()
                 .forEach((node, rows) -> rows.stream()
