@@ -24,6 +24,9 @@ import org.trestle.auth.scram.ScramUpgrade;
 /**
  * The SASL mechanisms for user accounts: EXTERNAL, SCRAM with and without channel binding, and PLAIN. Also offers
  * ANONYMOUS where no account is required.
+ *
+ * <p>An imported account is offered only the SCRAM mechanisms for which it has keys. A client that names no account is offered those that work
+ * for the whole domain.
  */
 public final class AccountSaslMechanisms implements SaslMechanisms {
     private static final String EXTERNAL = "EXTERNAL";

@@ -15,6 +15,9 @@ import org.trestle.protocol.xml.XmlWriter;
  * The IDs of archived messages (XEP-0359). The store normally derives an ID from the message's position in the Raft
  * log, which is known only after the commit. When the same commit must also write the ID into a table row, this class
  * generates the ID in advance.
+ *
+ * <p>A derived ID is the encrypted position, which is unpredictable, equal on all nodes and never reused. Imported and restored messages keep
+ * their IDs.
  */
 public final class ArchiveIds {
     private static final int TIME_BYTES = 6;

@@ -29,6 +29,8 @@ import org.trestle.protocol.xml.Element;
  *
  * <p>Each node and each item is one record. An item's key contains its time of publication and its ID, so the order,
  * the IDs and the expiry of the items can be determined from the keys alone.
+ *
+ * <p>An item that has outlived {@code item_expire} is not returned, and is erased with the next publication.
  */
 public final class NodeRepository {
     /**

@@ -13,6 +13,8 @@ import org.trestle.xmpp.session.UserSession;
 /**
  * Adds the hash of an account's avatar to its available presence (XEP-0398 4). The presence is parsed only if the
  * account has an avatar, which takes one lookup to determine. For guests, even that lookup is skipped.
+ *
+ * <p>A client prevents that with an empty {@code photo}.
  */
 public final class AvatarPresence {
     private static final String UPDATE = "vcard-temp:x:update";

@@ -32,7 +32,12 @@ import org.trestle.store.blob.ChecksumException;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.blob.VerifyingInputStream;
 
-/** Makes the content of a new upload durable, and reads content from wherever it is. All methods block. Thread-safe. */
+/**
+ * Makes the content of a new upload durable, and reads content from wherever it is. All methods block. Thread-safe.
+ *
+ * <p>With sites, the second copy is in another site, and reads prefer this node's site. An upload fails with status 503 while another site is
+ * up but cannot store it. A node that has only a witness left keeps the only copy.
+ */
 public final class UploadContentStore {
     /** The number of nodes that keep a copy of a file that is not in S3. A one-node cluster keeps only one copy. */
     static final int COPIES = 2;
