@@ -15,6 +15,14 @@ import org.jspecify.annotations.Nullable;
  * Collects what the calling thread reads from the {@link Tables} during a decision, as the preconditions of the resulting
  * change. It is bound to the thread so that it also sees the reads of every store and hook that the decision calls. A
  * cache of rows must report its hits with {@link #require}. Outside a decision, nothing is collected.
+ *
+ * <p>A limit on a size uses {@code Tables.hasFewerRows} or {@code Precondition.Count.growthOfAtMost}, so that additions conflict only at the
+ * limit, and a decision about all occupants of a room an {@code OccupantSnapshot}. {@code Tables.image} is not collected, and needs
+ * {@code require} too. An estimate from a busy table uses {@code untracked}, with the reason. For rows that others can keep changing,
+ * {@code requireUnlessContended} and {@code tolerateWritesIfContended} stop checking after four conflicts, so a cleaner must complete the
+ * change.
+ *
+ * <p>The session directory is not covered. Nor are the quotas of room memory, for which each node reserves only its own requests.
  */
 public final class ReadSet {
     /** If the keys read from one table exceed this size, the change depends on the whole table, and so stays small. */

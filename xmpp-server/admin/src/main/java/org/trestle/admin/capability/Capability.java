@@ -33,6 +33,9 @@ import org.trestle.xmpp.feature.Feature;
  * and the table catalog are derived from these declarations without a running node. A node that starts also
  * {@linkplain #install installs} them. Immutable.
  *
+ * <p>Some things belong to no capability. The module {@code cluster} works without them, the quotas of the state decide which commands every
+ * member accepts, the core's secrets must be replaced before all others, and the other programs read their options without capabilities.
+ *
  * @param <P> the running parts that the capability needs besides the {@link NodeContext}
  */
 public final class Capability<P> {
