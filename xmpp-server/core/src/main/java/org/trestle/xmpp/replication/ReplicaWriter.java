@@ -32,6 +32,10 @@ import org.trestle.xmpp.sm.UnacknowledgedQueue;
 /**
  * Replicates one resumable session: it encodes the session's changes as records for the standby, and withholds output until the
  * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
+ *
+ * <p>Room stanzas wait for the standby too, because a resuming client reports only a count, and the stanzas that a node sends can differ from
+ * those that its standby derives from the log. A client's acknowledgements are replicated without delay, or acknowledged messages could be
+ * delivered again after a failover.
  */
 final class ReplicaWriter implements StreamManagementReplication {
     /** The number of senders to which a user's duplicate filter is trimmed while the node is short of memory. */

@@ -22,6 +22,9 @@ import org.trestle.xmpp.session.ClientSession;
 /**
  * Collects the replication records of one event loop into one frame per loop iteration. The standby acknowledges a
  * frame before clients receive the stanzas in it. Confined to that event loop.
+ *
+ * <p>A frame does not wait for the acknowledgement of the previous one, because a forwarding node could then discard its copy of a stanza too
+ * early.
  */
 final class ReplicationBatcher {
     /** A batch above this size is sent without waiting for the end of the iteration. */

@@ -35,7 +35,12 @@ import org.trestle.xmpp.endpoint.ForwardedSource;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer.StreamPosition;
 
-/** Handles groupchat messages, private messages, invitations and subject changes (XEP-0045 7.4, 7.5, 7.8, 8.1). */
+/**
+ * Handles groupchat messages, private messages, invitations and subject changes (XEP-0045 7.4, 7.5, 7.8, 8.1).
+ *
+ * <p>Chat states and {@code no-store} messages go through the log too, because it gives all occupants one order, and holds what a failed node
+ * has not sent.
+ */
 final class RoomMessageHandler {
     private static final String HINTS = "urn:xmpp:hints";
 
