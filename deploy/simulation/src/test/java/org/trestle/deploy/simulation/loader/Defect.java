@@ -2,7 +2,15 @@ package org.trestle.deploy.simulation.loader;
 
 import java.util.regex.Pattern;
 
-/** A defect that the simulation can inject into the server, to show that it finds it. {@link Patches} and {@link CallPatches} implement them. */
+/**
+ * A defect that the simulation can inject into the server, to show that it finds it. {@link Patches} and {@link CallPatches} implement them.
+ *
+ * <p>A few hundred seeds pass without these mechanisms, so do not rely on the simulation when you change one. {@code ORDER_BETWEEN_PATHS}
+ * excuses an archived message that does not wait for a direct one in {@code FailoverBuffer}. A replay's wait for the new standby matters only
+ * after two failures; {@code JournalReplayTest} checks it. The checks for a replayed room message overlap in this workload.
+ * {@code NO_REBIND_GUARD}, the sender's wait after its own move, the sorting of the stanzas that arrive during a move, and
+ * {@code FailoverBuffer.releaseEarlier} guard rare races.
+ */
 public enum Defect {
     /** Reverts dec24989: the sender's node does not reroute the archived messages for an ended session on a lost node. */
     ARCHIVED_MESSAGE_FORGOTTEN("NoLossRule: m\\d+ .* to dave"),
