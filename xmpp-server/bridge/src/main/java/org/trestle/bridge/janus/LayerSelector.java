@@ -6,6 +6,9 @@ import java.time.Duration;
  * Chooses the simulcast layers for one receiver. Janus does not estimate a receiver's bandwidth, so the choice depends
  * on the display size of each video and on the packet loss that the browser reports. Packet loss lowers the quality
  * quickly; afterwards the quality is raised slowly.
+ *
+ * <p>A tile of up to 240 pixels gets the lowest layer, a camera of up to 480 the middle one, and others the highest. At 8 % loss, the layer or
+ * finally the frame rate is lowered, at most every 3 s. One step is undone after every 15 s with at most 2 %.
  */
 final class LayerSelector {
     /** The greatest display height, in pixels, at which a video is forwarded in the lowest simulcast layer (180p). */
