@@ -22,6 +22,9 @@ import org.trestle.cluster.log.MemberTopology.LeaderRank;
 /**
  * Transfers leadership without an election timeout. The leader commits its entries, steps down, tells the voters that
  * they may grant votes, and asks the most up-to-date voter to start an election. Runs on the Raft thread.
+ *
+ * <p>Atomix alone rejects all commands after a failed transfer. No test targets that workaround, because {@code EngineConformance} has only
+ * transfers that succeed.
  */
 final class LeadershipTransfer {
     /**
