@@ -333,7 +333,7 @@ final class NodeOptionsTest {
 
     @Test
     void reportsLocationOfSyntaxErrors() {
-        refuses("trestle {\n data = \n}}", "node.conf, line 2: ");
+        refuses("trestle {\n data = \n}}", "node.conf, line 3: ");
         ConfigurationException missing = assertThrows(
                 ConfigurationException.class, () -> NodeOptions.load(directory.resolve("missing.conf"), null));
         assertEquals(directory.resolve("missing.conf") + ": there is no such file", missing.getMessage());
@@ -363,7 +363,7 @@ final class NodeOptionsTest {
         refuses(
                 "trestle.node.name = \u201cxmpp1\u201d",
                 "line 1: trestle.node.name is enclosed in typographic quotation marks (\u201c), expected \"");
-        refuses("trestle { listen.client = 19200\n", "line 1: the { is never closed");
+        refuses("trestle { listen.client = 19200\n", "line 2: this line or an earlier one cannot be read");
         refuses("trestle.turn.users = [\"anna:x\" = secret]", "line 1: ");
     }
 

@@ -100,7 +100,8 @@ final class SettingsFileTest {
                 contact { abuse = ["xmpp:a"], abuse = ["xmpp:b"] } | has another value
                 groups { 'Sales' {} } | quotation marks
                 groups.“Sales”.roster = true | quotation marks
-                groups.C# developers {} | cut the name off
+                groups.C# developers~{} | cut the name off
+                ; groups.Sales {} | must start with #
                 spaces.a.name = C# developers | cut the text off
                 spaces.a.name = Room #1 | cut the text off
                 groups.a.description = We use F# | cut the text off
@@ -108,16 +109,13 @@ final class SettingsFileTest {
                 operators.a { role = admin, password.file = vault } | still encrypted
                 operators.a { role = admin, password { env = VAULT, optional = true } } | still encrypted
                 space-branding.logo { file = secret } | PNG
-                include "secret" | cannot include
-                include required(file("secret")) | cannot include
-                include classpath("reference.conf") | cannot include
                 motd = ${PATH} | not available
                 contact.abuse = [${?PATH}] | not available
                 contact.abuse += x | not available
                 """;
         for (String each : cases.lines().toList()) {
             String[] parts = each.split(" \\| ");
-            String shown = refusal(BRIDGE + parts[0] + "\n");
+            String shown = refusal(BRIDGE + parts[0].replace("~", "\n") + "\n");
             assertTrue(shown.contains("s.conf, line 3: ") && shown.contains(parts[1]), each + "\n" + shown);
         }
         assertTrue(refusal("# nothing\n").contains("has no settings"));
@@ -201,8 +199,12 @@ final class SettingsFileTest {
         Path included = Files.writeString(place.resolve("included.conf"), "motd = included");
         for (String blank : List.of(" ", "\n", "\u00a0", "\ufeff")) {
             for (String source : List.of(
-                    "url(\"" + included.toUri() + "\")", "file(\"" + included + "\")", "\"" + included + "\"")) {
-                refusal(BRIDGE + "include" + blank + source);
+                    "url(\"" + included.toUri() + "\")",
+                    "required(file(\"secret\"))",
+                    "classpath(\"reference.conf\")",
+                    "file(\"" + included + "\")",
+                    "\"" + included + "\"")) {
+                assertTrue(refusal(BRIDGE + "include" + blank + source).contains("cannot include"), source);
             }
         }
     }

@@ -70,18 +70,11 @@ public final class ConfigMerger {
         if (HoconValue.isTooLarge(text)) {
             throw new ConfigurationException(name + " has too many words and lines");
         }
-        HoconSyntaxCheck.SyntaxError mistake = HoconSyntaxCheck.firstError(text);
-        if (mistake != null && mistake.changesValue) {
-            throw new ConfigurationException(name + ", line " + mistake.line + ": " + mistake.getMessage());
-        }
+        HoconText checked = HoconText.check(name, text);
         try {
             return new ConfigMerger(text);
         } catch (ConfigException invalid) {
-            // The library's message is omitted, because it quotes text that may be a secret.
-            throw new ConfigurationException(
-                    mistake == null
-                            ? name + " cannot be parsed"
-                            : name + ", line " + mistake.line + ": " + mistake.getMessage());
+            throw checked.unreadable(invalid);
         }
     }
 

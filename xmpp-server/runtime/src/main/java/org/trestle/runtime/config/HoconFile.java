@@ -56,8 +56,7 @@ final class HoconFile {
                     + "the name in ${…} is neither an environment variable nor another option; define it, or write "
                     + "${?…} if it is optional");
         } catch (ConfigException invalid) {
-            throw new ConfigurationException(parser.where(invalid)
-                    + "this line cannot be read; expected name = value, where the value is one text, list or section");
+            throw new ConfigurationException(parser.where(invalid) + HoconText.UNREADABLE);
         }
     }
 
@@ -65,22 +64,14 @@ final class HoconFile {
         String name = file.toString();
         String text = text(file);
         fileNames.add(name);
-        boolean isHocon = !name.endsWith(".properties");
-        HoconSyntaxCheck.SyntaxError syntaxError = isHocon ? HoconSyntaxCheck.firstError(text) : null;
-        if (syntaxError == null || !syntaxError.changesValue) {
-            try {
-                ConfigParseOptions options = ConfigParseOptions.defaults()
-                        .setSyntaxFromFilename(name)
-                        .setOriginDescription(name)
-                        .setIncluder(new Includer(file, depth));
-                return ConfigFactory.parseString(text, options).root();
-            } catch (ConfigException invalid) {
-                if (syntaxError == null) {
-                    throw invalid;
-                }
-            }
+        if (!name.endsWith(".properties")) {
+            HoconText.check(name, text);
         }
-        throw new ConfigurationException(file + ", line " + syntaxError.line + ": " + syntaxError.getMessage());
+        ConfigParseOptions options = ConfigParseOptions.defaults()
+                .setSyntaxFromFilename(name)
+                .setOriginDescription(name)
+                .setIncluder(new Includer(file, depth));
+        return ConfigFactory.parseString(text, options).root();
     }
 
     private static String text(Path file) throws ConfigurationException {
@@ -223,8 +214,8 @@ final class HoconFile {
         }
         char first = text.charAt(0);
         char last = text.charAt(text.length() - 1);
-        boolean typographic = HoconSyntaxCheck.TYPOGRAPHIC_QUOTES.indexOf(first) >= 0
-                && HoconSyntaxCheck.TYPOGRAPHIC_QUOTES.indexOf(last) >= 0;
+        boolean typographic =
+                HoconText.TYPOGRAPHIC_QUOTES.indexOf(first) >= 0 && HoconText.TYPOGRAPHIC_QUOTES.indexOf(last) >= 0;
         if (typographic || (first == '\'' && last == '\'')) {
             throw new ConfigurationException(Options.where(origin) + name + " is enclosed in "
                     + (typographic ? "typographic" : "single") + " quotation marks (" + first + "), expected \"");

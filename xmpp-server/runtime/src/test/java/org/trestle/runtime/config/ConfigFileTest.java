@@ -6,15 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.typesafe.config.ConfigException;
-import com.typesafe.config.ConfigFactory;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,7 +78,7 @@ final class ConfigFileTest {
         assertEquals(6222, read("trestle.listen { include \"a\" }").port("trestle.listen.component"));
         assertEquals(5222, read("include \"absent.conf\"").port("trestle.listen.client"));
         assertTrue(refusal("include required(\"absent.conf\")").contains("absent.conf does not exist"));
-        assertTrue(refusal("include \"b.conf\"").contains("b.conf, line 2: the option has no value"));
+        assertTrue(refusal("include \"b.conf\"").contains("b.conf, line 3: this line or an earlier one"));
         assertTrue(refusal("include \"node.conf\"").contains("include each other"));
     }
 
@@ -111,28 +107,29 @@ final class ConfigFileTest {
     /** Each text starts on line 3 of a file that continues after it; ~ is a line break. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '§', textBlock = """
-            data /var/SECRET                   | 3: expected name = value, but there is no =
-            data =                             | 3: the option has no value
-            data = "SECRET                     | 3: a quotation mark is never closed
-            data = "SECRET”                    | 3: the value has a typographic quotation mark
-            data = “https://SECRET”            | 3: the value has a typographic quotation mark
+            data /var/SECRET                   | 6: this line or an earlier one cannot be read
+            data =                             | 6: this line or an earlier one cannot be read
+            data = "SECRET                     | 3: this line or an earlier one cannot be read
+            data = "SECRET”                    | 3: this line or an earlier one cannot be read
+            data = “https://SECRET”            | 3: this line or an earlier one cannot be read
             data = 'SECRET'                    | 3: trestle.data is enclosed in single quotation marks
-            data = https://SECRET              | 3: the value contains :, so it must be enclosed in double quotes
-            data = "C:\\SECRET"                | 3: a backslash within quotes must be written twice
-            data = a#SECRET                    | 3: # starts a comment and would cut the value off
-            data = /var//SECRET                | 3: // starts a comment and would cut the value off
+            data = https://SECRET              | 3: this line or an earlier one cannot be read
+            data = "C:\\SECRET"                | 3: this line or an earlier one cannot be read
+            data = a#SECRET                    | 3: # or // starts a comment and would cut the value off
+            data = "a"b#SECRET                 | 3: # or // starts a comment and would cut the value off
+            data = /var//SECRET                | 3: # or // starts a comment and would cut the value off
+            turn.keys = [~a 1#SECRET~]         | 4: # or // starts a comment and would cut the value off
             data = /var/SECRET;                | 3: the line ends with a semicolon
             data = ${SECRET}                   | 3: the name in ${…} is neither
-            data = SECRET domain = b           | 3: the value contains =
-            data = [SECRET] b                  | 3: the value joins a list or section with other text
-            listen {~    client = 1            | 3: the { is never closed
-            turn.users = ["SECRET"             | 3: the [ is never closed
-            turn.users = [~"a",,~"b"]          | 4: the list has an extra comma
-            listen..client = 1                 | 3: the name of the option has an extra dot
-            ; SECRET                           | 3: a comment must start with #
-            [listen]                           | 3: a section is written as name
+            data = SECRET domain = b           | 3: this line or an earlier one cannot be read
+            data = [SECRET] b                  | 3: this line or an earlier one cannot be read
+            listen {~    client = 1            | 9: this line or an earlier one cannot be read
+            turn.users = ["SECRET"             | 6: this line or an earlier one cannot be read
+            turn.users = [~"a",,~"b"]          | 4: this line or an earlier one cannot be read
+            listen..client = 1                 | 3: this line or an earlier one cannot be read
+            [listen]                           | 3: this line or an earlier one cannot be read
             data = \"""a~b~c\"""~lisen = 1     | 6: there is no option trestle.lisen
-            }~}                                | 4: the } closes no section
+            }~}                                | 4: this line or an earlier one cannot be read
             """)
     @Tag("slow")
     @Tag("selection")
@@ -146,25 +143,11 @@ final class ConfigFileTest {
     }
 
     @Test
-    void theSyntaxCheckFindsWhatTheLibraryRefuses() {
-        Random random = new Random(28);
-        String characters = "{}[]\"=:,#$\\\n .a";
-        int refused = 0;
-        List<String> unexplained = new ArrayList<>();
-        for (int i = 0; i < 3000; i++) {
-            StringBuilder text = new StringBuilder(SAMPLE);
-            text.setCharAt(random.nextInt(text.length()), characters.charAt(random.nextInt(characters.length())));
-            HoconSyntaxCheck.SyntaxError mistake = HoconSyntaxCheck.firstError(text.toString());
-            try {
-                ConfigFactory.parseString(text.toString());
-                assertTrue(mistake == null || mistake.changesValue, text::toString);
-            } catch (ConfigException invalid) {
-                refused++;
-                if (mistake == null) {
-                    unexplained.add(invalid.getMessage());
-                }
-            }
+    void commentsAndSemicolonsThatCutNothingAreAccepted() throws Exception {
+        for (String value : List.of("\"a#b//c;\"#d;", "\"\"\"a#b//c;\"\"\"//d", "\"a#b\"\"//c;\" #\"")) {
+            assertEquals("a#b//c;", read("trestle.node.name = " + value).text("trestle.node.name"));
         }
-        assertTrue(unexplained.size() < 0.02 * refused, () -> unexplained.size() + ": " + unexplained);
+        assertEquals(6222, read("# a#b;\ntrestle.listen.client = 6222#port").port("trestle.listen.client"));
+        assertTrue(refusal("a {".repeat(50_000)).contains("too deeply"));
     }
 }
