@@ -47,11 +47,10 @@ public final class PasswordFieldCheck {
                 return "the password " + rule.problem() + " (if the value is intended, use \"xmpp user add\")";
             }
         }
-        if (SecretPlaceholders.isEncrypted(field)) {
-            return "the password is encrypted text; " + PLAIN_TEXT;
-        }
-        if (SecretPlaceholders.isTemplate(field)) {
-            return "the password is " + SecretLookalike.TEMPLATE.description() + "; " + PLAIN_TEXT;
+        for (SecretLookalike kind : List.of(SecretLookalike.ENCRYPTED, SecretLookalike.TEMPLATE)) {
+            if (kind.isIn(field)) {
+                return "the password is " + kind.description() + "; " + PLAIN_TEXT;
+            }
         }
         return null;
     }

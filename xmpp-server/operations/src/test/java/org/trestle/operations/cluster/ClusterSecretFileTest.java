@@ -79,6 +79,7 @@ final class ClusterSecretFileTest {
         for (String content : List.of(
                 "{\"errors\":[\"permission denied\"]}",
                 "TRESTLE_CLUSTER_SECRET=",
+                "TRESTLE_CLUSTER_SECRET=CHANGE-ME-BEFORE-USE",
                 "vault:secret/data/trestle#cluster",
                 "-----BEGIN CERTIFICATE-----\n" + SECRET)) {
             String inUse = proof(content);

@@ -5,25 +5,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.SecretLookalike;
-import org.trestle.auth.csv.SecretPlaceholders;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
- * Reads every secret that comes from a file, a variable or standard input. Empty lines are ignored, and the others must
- * follow this grammar, because an operator cannot view the stored secret later to find a mistake:
- *
- * <pre>
- * file    = { comment } ( secret | "# verbatim" any-line ) { any-line }
- * comment = a line that begins with #, //, ;, % or --, and then a space
- * secret  = a line of random characters or of words, which is no {@link SecretLookalike}
- * </pre>
- *
- * <p>Any other file is ambiguous. It cannot set a new secret, but a secret that is in use is still {@linkplain #read read}.
+ * Reads every secret that comes from a file, a variable or standard input. The secret is the first line that is neither empty nor a
+ * comment. If that line is a {@link SecretLookalike}, the file is ambiguous and cannot set a new secret, because an operator cannot
+ * view a stored secret later to find the mistake. A secret that is in use is still {@linkplain #read read}.
  */
 public final class SecretFileParser {
     /** The line with which an operator insists on the next one. It is a comment, so it does not change a key. */
     private static final String VERBATIM = "# verbatim";
+
+    /** A word that only begins with a comment's marker, such as {@code #x7Kq}, is not a comment. */
+    private static final Pattern COMMENT = Pattern.compile("(#+|//+|;+|%+|--)(\\s.*)?");
 
     /** The members of a cluster must derive the same key from a file in every release, so these two patterns cannot change. */
     private static final Pattern COMMENT_IN_KEY = Pattern.compile("#+(\\s.*)?");
@@ -37,7 +32,7 @@ public final class SecretFileParser {
     /**
      * What a file holds.
      *
-     * @param objection why the file is ambiguous, and how to insist; null if it follows the grammar
+     * @param objection why the file is ambiguous, and how to insist; null if it is not
      * @param isPlaceholder whether the line is one that nobody would choose as a secret
      */
     public record Reading(String secret, @Nullable String objection, boolean isPlaceholder) {
@@ -74,7 +69,7 @@ public final class SecretFileParser {
         int position = secretPosition(lines, secretName, name);
         String line = lines.get(position);
         if (!TextDecoder.isFullyDecoded(line)) {
-            throw SecretPlaceholders.isEncrypted(text)
+            throw SecretLookalike.ENCRYPTED.isIn(text)
                     ? notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName)
                     : notUtf8(name, secretName);
         }
@@ -83,7 +78,7 @@ public final class SecretFileParser {
         // An encryption tool may keep the structure of a document, and replace only its values.
         return reading(
                 line,
-                other != null && SecretPlaceholders.isEncrypted(text) ? SecretLookalike.ENCRYPTED : other,
+                other != null && SecretLookalike.ENCRYPTED.isIn(text) ? SecretLookalike.ENCRYPTED : other,
                 secretName,
                 name);
     }
@@ -102,7 +97,7 @@ public final class SecretFileParser {
         // Random bytes have hardly any zeros. UTF-16 without a mark has many, and must not count as another key.
         String start = text.substring(0, Math.min(text.length(), SAMPLE_CHARS));
         if (5 * start.chars().filter(each -> each == 0).count() > start.length()
-                && !SecretPlaceholders.isEncrypted(text)) {
+                && !SecretLookalike.ENCRYPTED.isIn(text)) {
             throw notUtf8(name, secretName);
         }
         List<String> lines = nonEmptyLines(text).stream().map(TextDecoder::trim).toList();
@@ -114,14 +109,13 @@ public final class SecretFileParser {
         if (isInsistedOn(lines, position)) {
             return Reading.unambiguous(key);
         }
-        if (SecretPlaceholders.isEncrypted(text)) {
+        if (SecretLookalike.ENCRYPTED.isIn(text)) {
             throw notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName);
         }
         if (!TextDecoder.isFullyDecoded(text)) {
             return Reading.unambiguous(key);
         }
-        if (lines.stream()
-                .anyMatch(line -> !SecretPlaceholders.isComment(line) && SecretPlaceholders.isTemplate(line))) {
+        if (lines.stream().anyMatch(line -> !COMMENT.matcher(line).matches() && SecretLookalike.TEMPLATE.isIn(line))) {
             throw notASecret(name, SecretLookalike.TEMPLATE.description(), secretName);
         }
         String first = lines.get(position);
@@ -149,7 +143,7 @@ public final class SecretFileParser {
             // Random bytes can begin like a comment.
             if (isInsistedOn(lines, position)
                     || !TextDecoder.isFullyDecoded(line)
-                    || !SecretPlaceholders.isComment(TextDecoder.trim(line))) {
+                    || !COMMENT.matcher(TextDecoder.trim(line)).matches()) {
                 return position;
             }
         }
