@@ -25,9 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.process.DataDirectoryLock;
 
 /** When no node is running, the doctor's first line gives the cause, and nothing is modified. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.runtime.pki.PemText;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.TestCa;
 
 /** Tests that the links, the DNS records and the certificate of a real node agree on its name. */

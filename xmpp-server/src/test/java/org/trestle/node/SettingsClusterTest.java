@@ -22,13 +22,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.feature.ldap.TestLdapServer;
 import org.trestle.feature.oidc.TestProvider;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.pki.CertificateSubject;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.pki.PemText;
 
 /** Applies a file with every kind of setting to real nodes. */
 @Tag("slow")

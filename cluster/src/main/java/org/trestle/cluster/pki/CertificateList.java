@@ -1,7 +1,6 @@
 package org.trestle.cluster.pki;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
@@ -10,7 +9,7 @@ public final class CertificateList {
     private CertificateList() {}
 
     public static byte[] encode(List<X509Certificate> certificates) {
-        return Pem.encode(certificates).getBytes(StandardCharsets.US_ASCII);
+        return PemText.write(certificates.toArray());
     }
 
     public static List<X509Certificate> decode(byte[] row) throws IOException {

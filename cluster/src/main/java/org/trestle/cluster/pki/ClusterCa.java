@@ -115,8 +115,7 @@ public final class ClusterCa {
 
     /** Returns the private key and the certificates as PEM. The result is a cluster-wide secret. */
     public byte[] encode() {
-        return (Pem.encode(Pem.object(key), Pem.object(certificate)) + Pem.encode(lineage))
-                .getBytes(StandardCharsets.US_ASCII);
+        return (PemText.of(key, certificate) + PemText.of(lineage.toArray())).getBytes(StandardCharsets.US_ASCII);
     }
 
     public X509Certificate certificate() {
@@ -125,7 +124,7 @@ public final class ClusterCa {
 
     /** Returns only the certificate as PEM. A joining node stores it as its trust anchor. */
     public byte[] certificatePem() {
-        return Pem.encode(Pem.object(certificate)).getBytes(StandardCharsets.US_ASCII);
+        return PemText.write(certificate);
     }
 
     /** {@link CertificateFingerprint} of the certificate. */
@@ -146,7 +145,7 @@ public final class ClusterCa {
      */
     public byte[] issue(NodeId node, byte[] request, Instant now) throws IOException {
         PublicKey requestedKey = verifiedKey(Pem.one(Pem.text(request), Pem.REQUEST, "the certificate request"));
-        return Pem.encode(Pem.object(issue(node, requestedKey, now))).getBytes(StandardCharsets.US_ASCII);
+        return PemText.write(issue(node, requestedKey, now));
     }
 
     private static PublicKey verifiedKey(byte[] request) throws IOException {

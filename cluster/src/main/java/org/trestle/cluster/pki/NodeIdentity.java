@@ -182,8 +182,8 @@ public final class NodeIdentity implements TransportIdentity {
         }
         DurableFiles.delete(directory.resolve(ID));
         DurableFiles.delete(directory.resolve(RENEWAL));
-        KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
-        KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
+        KeyFiles.write(directory.resolve(KEY), PemText.of(key));
+        KeyFiles.write(directory.resolve(CA_FILE), PemText.of(authorities.toArray()));
         KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
         KeyFiles.write(directory.resolve(ID), node.value() + "\n");
     }
@@ -197,15 +197,17 @@ public final class NodeIdentity implements TransportIdentity {
 
     private void replaceFiles(Path directory) throws IOException {
         if (!members.isEmpty()) {
-            KeyFiles.write(directory.resolve(MEMBERS), Pem.encode(members));
+            KeyFiles.write(directory.resolve(MEMBERS), PemText.of(members.toArray()));
         }
-        String keyPem = Pem.encode(Pem.object(key));
-        KeyFiles.write(directory.resolve(RENEWAL), keyPem + chainPem() + Pem.encode(authorities.subList(0, 1)));
+        String keyPem = PemText.of(key);
+        KeyFiles.write(
+                directory.resolve(RENEWAL),
+                keyPem + chainPem() + PemText.of(authorities.subList(0, 1).toArray()));
         if (!keepsKeyOf(directory)) {
             KeyFiles.write(directory.resolve(KEY), keyPem);
         }
         KeyFiles.write(directory.resolve(CERTIFICATE), chainPem());
-        KeyFiles.write(directory.resolve(CA_FILE), Pem.encode(authorities));
+        KeyFiles.write(directory.resolve(CA_FILE), PemText.of(authorities.toArray()));
         DurableFiles.delete(directory.resolve(RENEWAL));
     }
 
@@ -221,7 +223,7 @@ public final class NodeIdentity implements TransportIdentity {
     }
 
     private String chainPem() {
-        return Pem.encode(Pem.object(certificate)) + Pem.encode(lineage);
+        return PemText.of(certificate) + PemText.of(lineage.toArray());
     }
 
     private String findMismatch(String keyName, String certificateName, String authorityName, String idName) {

@@ -2,7 +2,6 @@ package org.trestle.cluster.pki;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -49,7 +48,7 @@ public final class NodeKey {
             byte[] der = new JcaPKCS10CertificationRequestBuilder(CertificateProfile.subject(node), publicKey)
                     .build(CertificateProfile.signer(privateKey))
                     .getEncoded();
-            return Pem.encode(new PemObject(Pem.REQUEST, der)).getBytes(StandardCharsets.US_ASCII);
+            return PemText.write(new PemObject(Pem.REQUEST, der));
         } catch (IOException impossible) {
             throw new UncheckedIOException("cannot encode the certificate request", impossible);
         }

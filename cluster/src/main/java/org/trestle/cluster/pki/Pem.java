@@ -3,7 +3,6 @@ package org.trestle.cluster.pki;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -16,43 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
-import org.bouncycastle.util.io.pem.PemWriter;
 
-/** Reads and writes keys, certificates and certificate requests in PEM format (RFC 7468). */
+/** Reads the cluster's own keys, certificates and certificate requests, which {@link PemText} has written. */
 final class Pem {
     static final String CERTIFICATE = "CERTIFICATE";
     static final String PRIVATE_KEY = "PRIVATE KEY";
     static final String REQUEST = "CERTIFICATE REQUEST";
 
     private Pem() {}
-
-    static String encode(PemObject... objects) {
-        StringWriter text = new StringWriter();
-        try (PemWriter writer = new PemWriter(text)) {
-            for (PemObject object : objects) {
-                writer.writeObject(object);
-            }
-        } catch (IOException impossible) {
-            throw new IllegalStateException("cannot write PEM to memory", impossible);
-        }
-        return text.toString();
-    }
-
-    static String encode(List<X509Certificate> certificates) {
-        return encode(certificates.stream().map(Pem::object).toArray(PemObject[]::new));
-    }
-
-    static PemObject object(X509Certificate certificate) {
-        try {
-            return new PemObject(CERTIFICATE, certificate.getEncoded());
-        } catch (CertificateException impossible) {
-            throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
-        }
-    }
-
-    static PemObject object(PrivateKey key) {
-        return new PemObject(PRIVATE_KEY, key.getEncoded());
-    }
 
     /** Returns all blocks of {@code text} in order. {@code source} identifies the text in error messages. */
     static List<PemObject> decode(String text, String source) throws IOException {

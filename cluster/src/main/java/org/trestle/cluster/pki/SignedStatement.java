@@ -49,7 +49,7 @@ public record SignedStatement(NodeId signer, byte[] content) {
     /** Encodes the certificates of a cluster's CAs for {@link #verify(byte[], byte[])}. */
     public static byte[] encodeAuthorities(List<X509Certificate> authorities) {
         return authorities.stream()
-                .map(authority -> Pem.encode(Pem.object(authority)))
+                .map(authority -> PemText.of(authority))
                 .collect(Collectors.joining())
                 .getBytes(StandardCharsets.US_ASCII);
     }

@@ -66,8 +66,7 @@ public final class TrustBundle {
 
     /** The certificates as PEM. */
     public byte[] encode() {
-        return Pem.encode(byFingerprint.values().stream().map(Pem::object).toArray(PemObject[]::new))
-                .getBytes(StandardCharsets.US_ASCII);
+        return PemText.of(byFingerprint.values().toArray()).getBytes(StandardCharsets.US_ASCII);
     }
 
     @Override

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.trestle.runtime.pki.PemText;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.TestCa;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.runtime.pki.PemText;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.TestCa;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;

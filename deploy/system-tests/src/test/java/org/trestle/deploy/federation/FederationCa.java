@@ -19,8 +19,8 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.pki.PemText;
 
 /** A private CA that writes its certificates to a directory as {@code NAME.key} and {@code NAME.crt}. */
 final class FederationCa {

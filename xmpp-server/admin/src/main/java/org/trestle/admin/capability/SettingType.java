@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.XmlWriter;
@@ -22,7 +23,6 @@ import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.PageOptions;
 import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.shell.ConsoleException;
 

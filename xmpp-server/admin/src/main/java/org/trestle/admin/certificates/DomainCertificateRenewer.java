@@ -13,11 +13,11 @@ import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.admin.settings.HostedDomain.NamedPem;
 import org.trestle.base.budget.BackgroundTaskHealth;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.pki.CertificateProblem;
 import org.trestle.runtime.pki.CertificateSourceFiles;
 import org.trestle.runtime.pki.CertificateValidator;
-import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.TlsIdentityFileReader;
@@ -61,7 +61,7 @@ public final class DomainCertificateRenewer {
     }
 
     private static NamedPem named(String name, Object... objects) {
-        return new NamedPem(name, new String(PemText.write(objects), StandardCharsets.US_ASCII));
+        return new NamedPem(name, PemText.of(objects));
     }
 
     /** Parses the identity that the cluster stores for a domain. */

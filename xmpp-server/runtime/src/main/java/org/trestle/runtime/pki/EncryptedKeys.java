@@ -24,6 +24,7 @@ import org.bouncycastle.pkcs.jcajce.JcePKCS12MacCalculatorBuilderProvider;
 import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
+import org.trestle.cluster.pki.PemText;
 
 /**
  * Decrypts password-protected private keys: PKCS #8 (RFC 5958), the legacy OpenSSL format, and PKCS #12 (RFC 7292)
@@ -86,8 +87,7 @@ public final class EncryptedKeys {
 
     /** Returns decrypted objects in PEM format, after a line that identifies their source (RFC 7468 section 5.2). */
     public static byte[] copyOf(PkiFile source, List<?> objects) {
-        return (originLine(source) + new String(PemText.write(objects.toArray()), StandardCharsets.US_ASCII))
-                .getBytes(StandardCharsets.US_ASCII);
+        return (originLine(source) + PemText.of(objects.toArray())).getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Returns whether {@link #copyOf} created {@code copy} from a file with the content of {@code source}. */

@@ -23,6 +23,7 @@ import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.cluster.pki.PemText;
 
 /**
  * The node's file area, which holds the files that operators refer to by name. It is the directory {@code pki} of the

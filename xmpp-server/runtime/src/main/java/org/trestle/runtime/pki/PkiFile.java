@@ -1,7 +1,6 @@
 package org.trestle.runtime.pki;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -14,6 +13,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.pki.PemText;
 
 /**
  * An operator's file of keys, certificates or certificate signing requests. {@link PkiReader} lists the supported
@@ -121,7 +121,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
 
     /** Returns the {@link #readable} certificates in PEM format, without any key or other text that the file contains. */
     public String certificatesAsPem() throws PkiException {
-        return new String(PemText.write(readable().toArray()), StandardCharsets.US_ASCII);
+        return PemText.of(readable().toArray());
     }
 
     private static String instead(List<Object> objects) {

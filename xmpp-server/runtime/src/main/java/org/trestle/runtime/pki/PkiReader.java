@@ -8,6 +8,8 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.ASN1Encodable;
@@ -35,17 +37,17 @@ import org.bouncycastle.openssl.X509TrustedCertificateBlock;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
-import org.bouncycastle.util.io.pem.PemReader;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Parses key and certificate files from any program. It accepts PEM (RFC 7468) in any Unicode encoding, with
- * surrounding text, indented lines or Windows line endings. It also accepts DER: certificates ({@code .cer}),
- * certificate bundles (PKCS #7, {@code .p7b}), keys (PKCS #1, PKCS #8, SEC 1), and keys with certificates (PKCS #12,
- * {@code .pfx}).
+ * Parses an operator's key and certificate files: PEM (RFC 7468), and DER in binary or Base64. DER may be a certificate, a bundle
+ * (PKCS #7), a key (PKCS #1, PKCS #8, SEC 1), or a key with certificates (PKCS #12). Nodes and backups store these files as they
+ * were given, so every form that a release has accepted must stay readable.
  */
 final class PkiReader {
     private static final String BEGIN = "-----BEGIN ";
-    private static final String DASHES = "-----";
+    private static final Pattern BLOCK = Pattern.compile(
+            "-----BEGIN (?<label>(?:[^-\\r\\n]|-(?!----))*+)(?:-----(?<content>(?:[^-]++|-(?!----))*+)-----END \\k<label>-----)?");
     private static final int SEQUENCE = 0x30;
 
     /** The first bytes of JKS and JCEKS files. */
@@ -63,8 +65,10 @@ final class PkiReader {
         if (bytes.length == 0) {
             throw new PkiException(name + " is empty");
         }
+        // PEM is ASCII, so without the zeros it is the same in every encoding.
+        String text = new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
         // The tag of a sequence is also the digit 0, with which the text before a PEM block may begin.
-        if (bytes[0] == SEQUENCE && !text(bytes).contains(BEGIN)) {
+        if (bytes[0] == SEQUENCE && !text.contains(BEGIN)) {
             return der(name, bytes);
         }
         String magic = HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 4));
@@ -76,65 +80,39 @@ final class PkiReader {
                     + " -destkeystore new.pfx -deststoretype PKCS12\" converts it to a file that \"pki "
                     + "unlock\" reads");
         }
-        String text = text(bytes);
         List<Object> objects = new ArrayList<>();
-        for (int begin = text.indexOf(BEGIN); begin >= 0; begin = text.indexOf(BEGIN, begin + 1)) {
-            objects.addAll(block(name, text, begin));
+        for (Matcher block = BLOCK.matcher(text); block.find(); ) {
+            objects.addAll(block(name, block.group("label"), block.group("content")));
         }
         return objects.isEmpty() ? bare(name, text) : objects;
     }
 
-    /** PEM is ASCII, so without the zeros it is the same in every encoding. */
-    private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
-    }
-
-    private static List<Object> block(String name, String text, int begin) throws PkiException {
-        int named = begin + BEGIN.length();
-        int label = text.indexOf(DASHES, named);
-        String kind = label < 0 ? "" : text.substring(named, label);
-        int end = text.indexOf("-----END " + kind + DASHES, named);
-        if (kind.isEmpty()
-                || kind.contains("\n")
-                || end < 0
-                || text.substring(named, end).contains(BEGIN)) {
-            throw new PkiException(name + " is damaged: a block that begins with \"" + BEGIN
-                    + kind.lines().findFirst().orElse("") + "\" has no end; is the file truncated?");
+    private static List<Object> block(String name, String label, @Nullable String content) throws PkiException {
+        if (content == null) {
+            throw new PkiException(name + " is damaged: a block that begins with \"" + BEGIN + label
+                    + "\" has no end; is the file truncated?");
         }
-        // Rebuild the PEM block with proper line breaks, because web forms and environment variables lose or escape
-        // them.
-        int content = label + DASHES.length();
-        String clean = BEGIN + kind + "-----\n"
-                + text.substring(content, end)
-                        .replace("\\n", "\n")
-                        .lines()
-                        .map(String::strip)
-                        .collect(Collectors.joining("\n"))
-                        .strip()
-                + "\n-----END " + kind + "-----\n";
-        try (PEMParser parser = new PEMParser(new StringReader(clean))) {
+        // Web forms and environment variables lose or escape line breaks.
+        String lines = content.replace("\\n", "\n")
+                .lines()
+                .map(line -> line.replaceAll("[^!-~]+", " ").strip())
+                .collect(Collectors.joining("\n"));
+        try (PEMParser parser =
+                new PEMParser(new StringReader(BEGIN + label + "-----\n" + lines + "\n-----END " + label + "-----"))) {
             return kinds(parser.readObject());
         } catch (IOException | RuntimeException unreadable) {
-            List<Object> mislabeled = ignoringLabel(clean);
-            if (!mislabeled.isEmpty()) {
-                return mislabeled;
+            try {
+                // A Windows CA labels PKCS #7 as a certificate.
+                return bare(name, lines);
+            } catch (PkiException unknown) {
+                if (String.valueOf(unreadable.getMessage()).startsWith("unrecognised object")) {
+                    return List.of(new Other(label));
+                }
+                throw new PkiException(
+                        name + " is damaged: the content of the block \"" + label + "\" is invalid: "
+                                + unreadable.getMessage(),
+                        unreadable);
             }
-            if (String.valueOf(unreadable.getMessage()).startsWith("unrecognised object")) {
-                return List.of(new Other(kind));
-            }
-            throw new PkiException(
-                    name + " is damaged: the content of the block \"" + kind + "\" is invalid: "
-                            + unreadable.getMessage(),
-                    unreadable);
-        }
-    }
-
-    /** Identifies a block by its content, or returns nothing. A Windows CA, for example, labels PKCS #7 as a certificate. */
-    private static List<Object> ignoringLabel(String block) {
-        try (PemReader reader = new PemReader(new StringReader(block))) {
-            return kinds(kind(ASN1Sequence.getInstance(reader.readPemObject().getContent())));
-        } catch (IOException | RuntimeException unknown) {
-            return List.of();
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.DurableFiles;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SubjectAltNames;
 

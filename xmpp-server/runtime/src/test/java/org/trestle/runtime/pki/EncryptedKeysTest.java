@@ -15,6 +15,7 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
 import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.pki.PemText;
 
 /** Tests with keys that OpenSSL encrypted. */
 final class EncryptedKeysTest {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.ServerIdentity;
 
@@ -71,6 +72,7 @@ final class PkiFileTest {
         files.put("of Notepad", ("\ufeff" + text).getBytes(StandardCharsets.UTF_16LE));
         files.put("of PowerShell", ("\ufeff" + text).getBytes(StandardCharsets.UTF_16BE));
         files.put("UTF-16 without a mark", text.getBytes(StandardCharsets.UTF_16LE));
+        files.put("indented by a web page", utf8(text.replaceAll("(?m)^", "\u2003")));
         files.put("indented", utf8(text.replaceAll("(?m)^", "    ")));
         files.put("with blanks behind", utf8(text.replaceAll("(?m)$", " \t")));
         files.put("without an end of line", utf8(text.strip()));

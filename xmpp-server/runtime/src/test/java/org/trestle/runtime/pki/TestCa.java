@@ -28,6 +28,7 @@ import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.pki.PemText;
 
 /** A test CA that creates all kinds of certificates, as real CAs and operators do. */
 public record TestCa(String name, KeyPair key, X509Certificate certificate) {

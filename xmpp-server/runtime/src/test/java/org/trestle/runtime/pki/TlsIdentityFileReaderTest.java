@@ -18,6 +18,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SubjectAltNames;

@@ -35,7 +35,7 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.pki.PemText;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.stream.ClientHeader;

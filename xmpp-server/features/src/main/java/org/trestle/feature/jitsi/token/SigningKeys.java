@@ -2,7 +2,6 @@ package org.trestle.feature.jitsi.token;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -11,6 +10,7 @@ import org.jose4j.jwk.JsonWebKeySet;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
+import org.trestle.cluster.pki.PemText;
 
 /**
  * The public keys in a file. The parser also decides whether a file may be used as a shared secret. A file that
@@ -109,10 +109,7 @@ public record SigningKeys(List<SigningKey> keys) {
     public String encode() throws KeyFormatException {
         SigningKey first = keys.get(0);
         if (keys.size() == 1 && first.equals(SigningKey.of(first.key(), null, null))) {
-            return "-----BEGIN PUBLIC KEY-----\n"
-                    + Base64.getMimeEncoder(64, new byte[] {'\n'})
-                            .encodeToString(first.key().getEncoded())
-                    + "\n-----END PUBLIC KEY-----";
+            return PemText.of(first.key()).strip();
         }
         List<JsonWebKey> set = new ArrayList<>();
         for (SigningKey key : keys) {

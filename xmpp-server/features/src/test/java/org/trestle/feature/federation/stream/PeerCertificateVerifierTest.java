@@ -17,7 +17,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.OtherName;
 import org.junit.jupiter.api.Test;
-import org.trestle.runtime.pki.PemText;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.runtime.pki.TestCa;
 import org.trestle.runtime.pki.TestCa.CertificateSpec;
 

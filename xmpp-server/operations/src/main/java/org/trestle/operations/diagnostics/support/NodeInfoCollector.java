@@ -2,7 +2,6 @@ package org.trestle.operations.diagnostics.support;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.RuntimeMXBean;
-import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -13,10 +12,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.operations.diagnostics.doctor.HostResources;
-import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.BuildInfo;
 
@@ -108,6 +107,6 @@ public final class NodeInfoCollector {
                     .append(certificate.getNotAfter().toInstant())
                     .append('\n');
         }
-        return text + new String(PemText.write(chain.toArray()), StandardCharsets.US_ASCII);
+        return text + PemText.of(chain.toArray());
     }
 }

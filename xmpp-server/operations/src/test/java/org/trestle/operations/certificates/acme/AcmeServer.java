@@ -28,8 +28,8 @@ import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.toolbox.JSON;
 import org.shredzone.acme4j.toolbox.JSONBuilder;
+import org.trestle.cluster.pki.PemText;
 import org.trestle.net.SubjectAltNames;
-import org.trestle.runtime.pki.PemText;
 import org.trestle.runtime.pki.TestCa;
 
 /** A local ACME server (RFC 8555) that verifies signatures and nonces and validates challenges against the nodes. */
