@@ -123,7 +123,9 @@ public enum SecretLookalike {
     /** Returns whether a line is random characters, or gives them a name. Such a line is a good key as a whole. */
     public static boolean hasRandomValue(String line, int minChars) {
         String value = beginning(line).replaceFirst("^[\\w. -]+[=:]\\s*", "").replaceAll("^[\"']|[\"']$", "");
-        return value.length() >= minChars && value.matches("(?!--)(?=.*(\\d|[a-z][A-Z]))[\\w+/=-]+") && !isMostlyWords(value, MIN_LETTERS_IN_WORDS);
+        return value.length() >= minChars
+                && value.matches("(?!--)(?=.*(\\d|[a-z][A-Z]))[\\w+/=-]+")
+                && !isMostlyWords(value, MIN_LETTERS_IN_WORDS);
     }
 
     private static boolean isSyntaxAmongWords(String text) {
