@@ -18,7 +18,7 @@
       <groupId>org.trestle</groupId>
       <artifactId>base</artifactId>
     </dependency>
-    <!-- The program joins no cluster and reads no directory, so it needs neither Atomix nor the LDAP client. -->
+    <!-- The program joins no cluster and has no accounts, so it needs neither Atomix, the LDAP client nor the CSV parser. -->
     <dependency>
       <groupId>org.trestle</groupId>
       <artifactId>runtime</artifactId>
@@ -30,6 +30,10 @@
         <exclusion>
           <groupId>com.unboundid</groupId>
           <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.apache.commons</groupId>
+          <artifactId>commons-csv</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -1,6 +1,15 @@
 package org.trestle.turn.net;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.haproxy.HAProxyCommand;
+import io.netty.handler.codec.haproxy.HAProxyMessage;
+import io.netty.handler.codec.haproxy.HAProxyMessageDecoder;
+import io.netty.handler.codec.haproxy.HAProxyProxiedProtocol;
+import io.netty.handler.codec.haproxy.HAProxySSLTLV;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -23,19 +32,11 @@ public record ProxyHeader(
         boolean relayed,
         boolean clientTls) {
 
-    /** The length of the fixed part of the header in bytes. */
-    static final int FIXED_BYTES = 16;
-
     /** The maximum header length, which allows for the addresses and about a kilobyte of additional fields. */
-    static final int MAX_BYTES = 1_024;
+    private static final int MAX_BYTES = 1_024;
 
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
     private static final byte[] TEXT_SIGNATURE = "PROXY ".getBytes(StandardCharsets.US_ASCII);
-    private static final int MAX_TEXT_BYTES = 107;
-    private static final int TCP_IPV4 = 0x11;
-    private static final int TCP_IPV6 = 0x21;
-    private static final int TYPE_SSL = 0x20;
-    private static final int CLIENT_SSL = 0x01;
 
     /**
      * The value that {@link #read} returns if the data is not a PROXY header, has an unsupported version or is too
@@ -49,24 +50,30 @@ public record ProxyHeader(
 
     /** Parses the header at the reader index without advancing the index. Returns null if more bytes are needed. */
     public static @Nullable ProxyHeader read(ByteBuf bytes) {
-        int at = bytes.readerIndex();
-        if (!mayBeginWith(bytes, SIGNATURE)) {
-            return mayBeginWith(bytes, TEXT_SIGNATURE) ? readText(bytes) : INVALID;
-        }
-        if (bytes.readableBytes() < FIXED_BYTES) {
-            return null;
-        }
-        int command = bytes.getUnsignedByte(at + 12);
-        int length = FIXED_BYTES + bytes.getUnsignedShort(at + 14);
-        if ((command != 0x20 && command != 0x21) || length > MAX_BYTES) {
+        if (!mayHaveSignature(bytes)) {
             return INVALID;
         }
-        if (bytes.readableBytes() < length) {
-            return null;
+        // The decoder reads a copy on the heap, so the slices that it retains need not be released.
+        ByteBuf copy = Unpooled.wrappedBuffer(
+                ByteBufUtil.getBytes(bytes, bytes.readerIndex(), Math.min(bytes.readableBytes(), MAX_BYTES)));
+        EmbeddedChannel decoder = new EmbeddedChannel(new HAProxyMessageDecoder(MAX_BYTES));
+        try {
+            decoder.writeInbound(copy.retain());
+            HAProxyMessage message = decoder.readInbound();
+            if (message == null) {
+                return bytes.readableBytes() < MAX_BYTES ? null : INVALID;
+            }
+            ProxyHeader header = of(message, copy.readerIndex());
+            message.release();
+            return header;
+        } catch (DecoderException malformed) {
+            return INVALID;
         }
-        return command == 0x20
-                ? new ProxyHeader(length, null, null, false, false)
-                : addresses(bytes, at, length, bytes.getUnsignedByte(at + 13));
+    }
+
+    /** Whether the bytes are a signature of either version, its beginning, or more. */
+    public static boolean mayHaveSignature(ByteBuf bytes) {
+        return mayBeginWith(bytes, SIGNATURE) || mayBeginWith(bytes, TEXT_SIGNATURE);
     }
 
     /** Whether the bytes begin with the signature of either version, even if the rest of the header is invalid. */
@@ -84,71 +91,21 @@ public record ProxyHeader(
         return true;
     }
 
-    /** Parses a line such as {@code PROXY TCP4 192.0.2.1 192.0.2.2 40000 443}. */
-    private static @Nullable ProxyHeader readText(ByteBuf bytes) {
-        int length = bytes.bytesBefore(Math.min(bytes.readableBytes(), MAX_TEXT_BYTES), (byte) '\n') + 1;
-        if (length == 0) {
-            return bytes.readableBytes() < MAX_TEXT_BYTES ? null : INVALID;
+    private static ProxyHeader of(HAProxyMessage message, int length) {
+        HAProxyProxiedProtocol protocol = message.proxiedProtocol();
+        if (protocol != HAProxyProxiedProtocol.TCP4 && protocol != HAProxyProxiedProtocol.TCP6) {
+            return new ProxyHeader(length, null, null, message.command() == HAProxyCommand.PROXY, false);
         }
-        String line = bytes.toString(bytes.readerIndex(), length, StandardCharsets.US_ASCII);
-        if (!line.endsWith("\r\n")) {
-            return INVALID;
+        InetAddress source = NetUtil.createInetAddressFromIpAddressString(message.sourceAddress());
+        InetAddress destination = NetUtil.createInetAddressFromIpAddressString(message.destinationAddress());
+        if (source == null || destination == null) {
+            return INVALID; // The decoder accepts an IPv6 address with any text as its zone.
         }
-        String[] fields = line.substring(0, length - 2).split(" ", -1);
-        if (fields[1].equals("UNKNOWN")) {
-            return new ProxyHeader(length, null, null, true, false);
-        }
-        if (fields.length != 6 || !(fields[1].equals("TCP4") || fields[1].equals("TCP6"))) {
-            return INVALID;
-        }
-        TransportAddress source = textAddress(fields[2], fields[4]);
-        TransportAddress destination = textAddress(fields[3], fields[5]);
-        return source == null || destination == null
-                ? INVALID
-                : new ProxyHeader(length, source, destination, true, false);
-    }
-
-    private static @Nullable TransportAddress textAddress(String address, String port) {
-        InetAddress ip = NetUtil.createInetAddressFromIpAddressString(address);
-        return ip != null && port.matches("\\d{1,5}") && Integer.parseInt(port) <= 0xffff
-                ? TransportAddress.of(ip, Integer.parseInt(port))
-                : null;
-    }
-
-    private static ProxyHeader addresses(ByteBuf bytes, int at, int length, int family) {
-        if (family == TCP_IPV4 && length >= FIXED_BYTES + 12) {
-            return new ProxyHeader(
-                    length,
-                    new TransportAddress(
-                            0, TransportAddress.ipv4(bytes.getInt(at + 16)), bytes.getUnsignedShort(at + 24)),
-                    new TransportAddress(
-                            0, TransportAddress.ipv4(bytes.getInt(at + 20)), bytes.getUnsignedShort(at + 26)),
-                    true,
-                    clientTls(bytes, at + FIXED_BYTES + 12, at + length));
-        }
-        if (family == TCP_IPV6 && length >= FIXED_BYTES + 36) {
-            return new ProxyHeader(
-                    length,
-                    new TransportAddress(
-                            bytes.getLong(at + 16), bytes.getLong(at + 24), bytes.getUnsignedShort(at + 48)),
-                    new TransportAddress(
-                            bytes.getLong(at + 32), bytes.getLong(at + 40), bytes.getUnsignedShort(at + 50)),
-                    true,
-                    clientTls(bytes, at + FIXED_BYTES + 36, at + length));
-        }
-        return new ProxyHeader(length, null, null, true, false);
-    }
-
-    /**
-     * Returns whether the proxy reports that the client connected over TLS (PP2_TYPE_SSL). It searches the
-     * type-length-value fields that follow the addresses in the header.
-     */
-    private static boolean clientTls(ByteBuf bytes, int from, int end) {
-        for (int at = from; at + 3 < end; at += 3 + bytes.getUnsignedShort(at + 1)) {
-            if (bytes.getUnsignedByte(at) == TYPE_SSL && bytes.getUnsignedShort(at + 1) > 0) {
-                return (bytes.getByte(at + 3) & CLIENT_SSL) != 0;
-            }
-        }
-        return false;
+        return new ProxyHeader(
+                length,
+                TransportAddress.of(source, message.sourcePort()),
+                TransportAddress.of(destination, message.destinationPort()),
+                true,
+                message.tlvs().stream().anyMatch(field -> field instanceof HAProxySSLTLV tls && tls.isPP2ClientSSL()));
     }
 }

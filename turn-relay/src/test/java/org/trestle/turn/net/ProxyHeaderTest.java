@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 final class ProxyHeaderTest {
@@ -52,11 +56,49 @@ final class ProxyHeaderTest {
     void rejectsInvalidHeaders() {
         assertSame(ProxyHeader.INVALID, read("0d0a0d0b"));
         assertSame(ProxyHeader.INVALID, read("00010000"));
-        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "1111000c"), "version 1");
-        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "2111ffff"), "65,551 bytes");
-        ProxyHeader cut = read(SIGNATURE + "2111000800000000" + "00000000");
-        assertNotNull(cut);
-        assertNull(cut.source(), "too short for its addresses");
+        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "1111000c" + "00".repeat(100)), "version 1");
+        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "2111ffff" + "00".repeat(1008)), "65,551 bytes");
+        assertSame(
+                ProxyHeader.INVALID, read(SIGNATURE + "2111000800000000" + "00000000"), "too short for its addresses");
+        assertSame(
+                ProxyHeader.INVALID, read(IPV4.replace("000c", "0010") + "20000901"), "a field longer than the header");
+    }
+
+    @Test
+    void aHeaderHasAtMostOneKibibyte() {
+        ProxyHeader longest = read(padded(1024) + "3c".repeat(2000));
+        assertNotNull(longest);
+        assertEquals(1024, longest.length());
+        assertSame(ProxyHeader.INVALID, read(padded(1025)));
+        assertSame(ProxyHeader.INVALID, read(padded(1025).substring(0, 2 * 1024)));
+    }
+
+    @Test
+    void damagedHeadersAreReadOrRefused() {
+        Random random = new Random(9);
+        for (byte[] valid : List.of(
+                ByteBufUtil.decodeHexDump(IPV4.replace("000c", "0019") + "20000a0100000000" + "2100023133"),
+                "PROXY TCP6 2001:db8::7 ::ffff:192.0.2.1 40000 443\r\n".getBytes(StandardCharsets.US_ASCII))) {
+            assertEquals(
+                    valid.length,
+                    ProxyHeader.read(Unpooled.wrappedBuffer(valid)).length());
+            for (int i = 0; i < 3000; i++) {
+                byte[] damaged = valid.clone();
+                damaged[random.nextInt(damaged.length)] = (byte) random.nextInt(128);
+                ByteBuf bytes = Unpooled.wrappedBuffer(damaged);
+                ProxyHeader header = ProxyHeader.read(bytes);
+                assertTrue(header == null || header.length() <= damaged.length);
+                assertEquals(0, bytes.readerIndex());
+                assertEquals(1, bytes.refCnt());
+            }
+        }
+    }
+
+    /** Returns a header of this length, which a field of the type PP2_TYPE_NOOP fills. */
+    private static String padded(int bytes) {
+        return IPV4.replace("000c", "%04x".formatted(bytes - 16))
+                + "04%04x".formatted(bytes - 31)
+                + "00".repeat(bytes - 31);
     }
 
     private static ProxyHeader read(String hex) {

@@ -64,11 +64,7 @@ public final class ProxyProtocol {
      * more bytes, or rejects the connection.
      */
     public Result read(ByteBuf in, ConnectionPeer socket) {
-        ProxyHeader header = ProxyHeader.read(in);
-        if (header == null) {
-            return new Incomplete();
-        }
-        if (!ProxyHeader.hasSignature(in)) {
+        if (!ProxyHeader.mayHaveSignature(in)) {
             return socket.isIn(required)
                     ? reject(
                             socket,
@@ -76,11 +72,18 @@ public final class ProxyProtocol {
                                     + " balancer, also for health checks, or remove the address from " + option)
                     : new Identified(socket);
         }
+        if (!ProxyHeader.hasSignature(in)) {
+            return new Incomplete();
+        }
         if (!isProxy(socket)) {
             return reject(
                     socket,
                     "it began with a PROXY protocol header, but the address is not trusted to send one; if this is"
                             + " your load balancer, add it to " + option);
+        }
+        ProxyHeader header = ProxyHeader.read(in);
+        if (header == null) {
+            return new Incomplete();
         }
         if (header.isInvalid()) {
             return reject(

@@ -131,11 +131,11 @@ final class ProxyProtocolTest {
     @Test
     void explainsMalformedHeader() {
         for (String line : List.of(
-                "PROXY \r\n",
+                "PROXY \r\n<stream:stream",
                 "PROXY TCP4 example.com 192.0.2.1 1 2\r\n",
                 "PROXY TCP4 192.0.2.7 192.0.2.1 65536 2\r\n",
-                "PROXY TCP4 192.0.2.7 192.0.2.1 1 2\n",
-                "PROXY " + "x".repeat(101))) {
+                "PROXY TCP4 192.0.2.7 192.0.2.1 1 2\n<?xml version='1.0'?><stream:stream to='example.com' xmlns='jabber:client'>",
+                "PROXY " + "x".repeat(103))) {
             assertInstanceOf(ProxyProtocol.Rejected.class, rules.read(bytes(line), peer("10.0.0.5")), line);
         }
         assertLoggedOnce("malformed");
