@@ -1,42 +1,33 @@
 package org.trestle.feature.bytestreams;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
-import java.util.List;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.socksx.v5.DefaultSocks5CommandResponse;
+import io.netty.handler.codec.socksx.v5.DefaultSocks5InitialResponse;
+import io.netty.handler.codec.socksx.v5.Socks5AddressType;
+import io.netty.handler.codec.socksx.v5.Socks5AuthMethod;
+import io.netty.handler.codec.socksx.v5.Socks5CommandRequest;
+import io.netty.handler.codec.socksx.v5.Socks5CommandRequestDecoder;
+import io.netty.handler.codec.socksx.v5.Socks5CommandStatus;
+import io.netty.handler.codec.socksx.v5.Socks5CommandType;
+import io.netty.handler.codec.socksx.v5.Socks5InitialRequest;
+import io.netty.handler.codec.socksx.v5.Socks5InitialRequestDecoder;
+import io.netty.handler.codec.socksx.v5.Socks5Message;
+import io.netty.handler.codec.socksx.v5.Socks5ServerEncoder;
 import java.util.Locale;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Performs the server's side of the SOCKS5 handshake (RFC 1928) as XEP-0065 5.3.2 restricts it: no authentication, and a
  * CONNECT request whose domain name is a SHA-1 hash. Afterwards it removes itself from the pipeline.
  */
-final class SocksHandshake extends ByteToMessageDecoder {
-    static final byte VERSION = 5;
-
-    private static final byte NO_AUTHENTICATION = 0;
-    private static final byte NO_ACCEPTABLE_METHOD = (byte) 0xff;
-    private static final byte CONNECT = 1;
-    private static final byte IPV4_ADDRESS = 1;
-    private static final byte DOMAIN_NAME = 3;
-    private static final byte SUCCEEDED = 0;
-    private static final byte NOT_ALLOWED = 2;
-    private static final byte COMMAND_NOT_SUPPORTED = 7;
-    private static final byte ADDRESS_TYPE_NOT_SUPPORTED = 8;
-    private static final int HASH_CHARS = 40;
-
-    /** The version, the command, a reserved byte, the address type and the length of the name. */
-    private static final int REQUEST_HEAD_BYTES = 5;
-
-    private static final int PORT_BYTES = 2;
+final class SocksHandshake extends SimpleChannelInboundHandler<Object> {
+    private static final Pattern HASH = Pattern.compile("\\p{XDigit}{40}");
+    private static final String DECODER = "socks-decoder";
 
     private final Predicate<String> register;
-    private boolean greeted;
-    private boolean refused;
 
     /**
      * @param register receives the hash from the CONNECT request in lower case, and returns whether the connection is
@@ -47,55 +38,56 @@ final class SocksHandshake extends ByteToMessageDecoder {
     }
 
     @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (refused) {
-            in.skipBytes(in.readableBytes());
-        } else if (greeted) {
-            readRequest(context, in);
-        } else if (in.readableBytes() >= 2 && in.readableBytes() >= 2 + in.getUnsignedByte(in.readerIndex() + 1)) {
-            boolean version5 = in.readByte() == VERSION;
-            ByteBuf methods = in.readSlice(in.readUnsignedByte());
-            greeted = version5 && methods.bytesBefore(NO_AUTHENTICATION) >= 0;
-            if (greeted) {
-                context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {VERSION, NO_AUTHENTICATION}));
-            } else {
-                refuse(context, new byte[] {VERSION, NO_ACCEPTABLE_METHOD});
-            }
+    public void handlerAdded(ChannelHandlerContext context) {
+        context.pipeline()
+                .addBefore(context.name(), null, Socks5ServerEncoder.DEFAULT)
+                .addBefore(context.name(), DECODER, new Socks5InitialRequestDecoder());
+    }
+
+    /** Discards the bytes that follow a refused message. */
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, Object message) {
+        if (message instanceof Socks5InitialRequest greeting) {
+            greet(context, greeting);
+        } else if (message instanceof Socks5CommandRequest request) {
+            connect(context, request);
         }
     }
 
-    private void readRequest(ChannelHandlerContext context, ByteBuf in) {
-        if (in.readableBytes() < REQUEST_HEAD_BYTES) {
-            return;
-        }
-        int at = in.readerIndex();
-        if (in.getByte(at) != VERSION || in.getByte(at + 1) != CONNECT) {
-            refuseRequest(context, COMMAND_NOT_SUPPORTED);
-        } else if (in.getByte(at + 3) != DOMAIN_NAME) {
-            refuseRequest(context, ADDRESS_TYPE_NOT_SUPPORTED);
-        } else if (in.getUnsignedByte(at + 4) != HASH_CHARS) {
-            refuseRequest(context, NOT_ALLOWED);
-        } else if (in.readableBytes() >= REQUEST_HEAD_BYTES + HASH_CHARS + PORT_BYTES) {
-            byte[] request = new byte[REQUEST_HEAD_BYTES + HASH_CHARS + PORT_BYTES];
-            in.readBytes(request);
-            String hash = new String(request, REQUEST_HEAD_BYTES, HASH_CHARS, StandardCharsets.US_ASCII)
-                    .toLowerCase(Locale.ROOT);
-            if (hash.chars().allMatch(HexFormat::isHexDigit) && register.test(hash)) {
-                request[1] = SUCCEEDED; // The reply repeats the address and the port of the request.
-                context.writeAndFlush(Unpooled.wrappedBuffer(request));
-                context.pipeline().remove(this);
-            } else {
-                refuseRequest(context, NOT_ALLOWED);
-            }
+    private static void greet(ChannelHandlerContext context, Socks5InitialRequest greeting) {
+        if (greeting.decoderResult().isSuccess() && greeting.authMethods().contains(Socks5AuthMethod.NO_AUTH)) {
+            context.writeAndFlush(new DefaultSocks5InitialResponse(Socks5AuthMethod.NO_AUTH));
+            context.pipeline().replace(DECODER, DECODER, new Socks5CommandRequestDecoder());
+        } else {
+            refuse(context, new DefaultSocks5InitialResponse(Socks5AuthMethod.UNACCEPTED));
         }
     }
 
-    private void refuseRequest(ChannelHandlerContext context, byte code) {
-        refuse(context, new byte[] {VERSION, code, 0, IPV4_ADDRESS, 0, 0, 0, 0, 0, 0});
+    private void connect(ChannelHandlerContext context, Socks5CommandRequest request) {
+        Socks5CommandStatus status = status(request);
+        if (status.isSuccess()) {
+            context.writeAndFlush(new DefaultSocks5CommandResponse(
+                    status, request.dstAddrType(), request.dstAddr(), request.dstPort()));
+            context.pipeline().remove(this).remove(Socks5ServerEncoder.DEFAULT).remove(DECODER);
+        } else {
+            refuse(context, new DefaultSocks5CommandResponse(status, Socks5AddressType.IPv4));
+        }
     }
 
-    private void refuse(ChannelHandlerContext context, byte[] reply) {
-        refused = true;
-        context.writeAndFlush(Unpooled.wrappedBuffer(reply)).addListener(ChannelFutureListener.CLOSE);
+    private Socks5CommandStatus status(Socks5CommandRequest request) {
+        if (request.decoderResult().isFailure() || !request.type().equals(Socks5CommandType.CONNECT)) {
+            return Socks5CommandStatus.COMMAND_UNSUPPORTED;
+        }
+        if (!request.dstAddrType().equals(Socks5AddressType.DOMAIN)) {
+            return Socks5CommandStatus.ADDRESS_UNSUPPORTED;
+        }
+        String hash = request.dstAddr().toLowerCase(Locale.ROOT);
+        return HASH.matcher(hash).matches() && register.test(hash)
+                ? Socks5CommandStatus.SUCCESS
+                : Socks5CommandStatus.FORBIDDEN;
+    }
+
+    private static void refuse(ChannelHandlerContext context, Socks5Message reply) {
+        context.writeAndFlush(reply).addListener(ChannelFutureListener.CLOSE);
     }
 }

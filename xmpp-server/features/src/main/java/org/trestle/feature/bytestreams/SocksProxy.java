@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.socksx.SocksVersion;
 import io.netty.handler.ssl.SslContext;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -166,7 +167,7 @@ public final class SocksProxy implements SharedPortProtocol, AutoCloseable {
 
     @Override
     public Boolean recognizes(ByteBuf bytes) {
-        return bytes.getByte(bytes.readerIndex()) == SocksHandshake.VERSION;
+        return bytes.getByte(bytes.readerIndex()) == SocksVersion.SOCKS5.byteValue();
     }
 
     @Override

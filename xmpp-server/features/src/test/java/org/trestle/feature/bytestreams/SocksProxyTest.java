@@ -235,7 +235,7 @@ final class SocksProxyTest {
     void refusesEverythingButAHash() throws Exception {
         for (byte[] request : List.of(
                 new byte[] {5, 1, 0, 1, 127, 0, 0, 1, 0, 0},
-                new byte[] {5, 3, 0, 3, 40},
+                new byte[] {5, 3, 0, 3, 1, 'a', 0, 0},
                 request("localhost"),
                 request("z".repeat(40)))) {
             Socket socket = greet(0);
@@ -245,6 +245,17 @@ final class SocksProxyTest {
         Socket passwordOnly = open(0);
         passwordOnly.getOutputStream().write(new byte[] {5, 1, 2});
         assertArrayEquals(new byte[] {5, -1}, passwordOnly.getInputStream().readAllBytes());
+    }
+
+    @Test
+    void bytesThatFollowTheRequestReachTheNextHandlerOnlyIfItWasAccepted() {
+        for (boolean accepted : List.of(true, false)) {
+            EmbeddedChannel channel = new EmbeddedChannel(new SocksHandshake(hash -> accepted));
+            channel.writeInbound(Unpooled.copiedBuffer("\5\1\0" + new String(request(HASH), UTF_8) + "data", UTF_8));
+            assertEquals(accepted ? Unpooled.copiedBuffer("data", UTF_8) : null, channel.readInbound());
+            assertEquals(accepted, channel.isOpen());
+            channel.finishAndReleaseAll();
+        }
     }
 
     @Test
