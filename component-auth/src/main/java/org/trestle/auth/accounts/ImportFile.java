@@ -40,12 +40,13 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
 
     /** Parses a CSV file of accounts. Throws if the file contains no rows, or if its columns cannot be identified. */
     static ImportFile read(byte[] file, ServedDomains domains) throws AccountException {
-        List<CsvRow> rows = CsvTable.parse(file);
-        if (rows.isEmpty()) {
-            throw nothingImported("the file is empty; expected lines of the form jid,password");
-        }
+        List<CsvRow> rows;
         AccountColumns columns;
         try {
+            rows = CsvTable.parse(file);
+            if (rows.isEmpty()) {
+                throw nothingImported("the file is empty; expected lines of the form jid,password");
+            }
             columns = AccountColumns.of(rows, field -> isServed(field, domains));
         } catch (IllegalArgumentException ambiguous) {
             throw nothingImported(String.valueOf(ambiguous.getMessage()));
@@ -206,6 +207,10 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         String problem = PasswordFieldCheck.problem(password);
         if (problem != null) {
             throw new IllegalArgumentException(problem);
+        }
+        if (!TextDecoder.trim(password).equals(password.strip())) {
+            throw new IllegalArgumentException(
+                    "the password begins or ends with an invisible character, such as a direction mark; type it again");
         }
         return new Entry(row.line(), jid, CredentialNormalizer.password(password));
     }

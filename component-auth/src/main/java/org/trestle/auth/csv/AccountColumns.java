@@ -8,8 +8,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of the addresses and the passwords in a CSV file of accounts. The columns are inferred from the data only
- * if the file has two columns and no heading. Messages never quote a field, because it may be a password.
+ * The position of the addresses and the passwords in a CSV file of accounts. A file without a heading has these two
+ * columns, in this order. Messages never quote a field, because it may be a password.
  *
  * @param heading the row with the column names, or null if the file has none
  * @param address the column of the addresses, counted from 0
@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record AccountColumns(@Nullable CsvRow heading, int address, int password) {
     private static final String NAME_THE_COLUMNS = "write their names into the first line, such as jid,password,name";
+
+    /** The number of rows that show whether a column such as "User" holds addresses. */
+    private static final int SAMPLE_ROWS = 200;
 
     /** A value with a space is a person's name, and cannot be meant as the name of an account. */
     private static final Pattern LOGIN_NAME = Pattern.compile("\\S+");
@@ -56,7 +59,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
      */
     public boolean allowsLocalParts() {
         if (heading == null) {
-            return address == 0;
+            return true;
         }
         String name = ColumnNames.of(heading).get(address);
         return ColumnNames.JID.contains(name)
@@ -130,13 +133,18 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                             "line " + first.line()
                                     + " contains no address, so it is read as a heading, but it names no password column; if it is a user, put the line jid,password above it, and otherwise give the column of passwords the heading \"password\"");
         }
-        int address = Math.max(0, new CsvTable(List.of(), rows).columnMatchingMost(isServed));
-        long wide = rows.stream().filter(row -> row.fields().size() > 2).count();
-        if (address > 1 || 2 * wide > rows.size()) {
+        if (2 * rows.stream().filter(row -> row.fields().size() > 2).count() > rows.size()) {
             throw new IllegalArgumentException("most lines of the file have more than two columns, and nothing says "
                     + "which one is the password; " + NAME_THE_COLUMNS);
         }
-        return new AccountColumns(null, address, 1 - address);
+        for (CsvRow row : rows) {
+            if (!isServed.test(row.field(0)) && isServed.test(row.field(1))) {
+                throw new IllegalArgumentException(
+                        "line " + row.line() + " has its address in the second column; swap its"
+                                + " fields, or put the line password,jid at the top if all lines have this order");
+            }
+        }
+        return new AccountColumns(null, 0, 1);
     }
 
     private static IllegalArgumentException noPasswordColumn(String problem) {
@@ -172,13 +180,11 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             List<Integer> foreign = containing(table, named, CsvTable::isAddress);
             return (foreign.isEmpty() ? named : foreign).get(0);
         }
-        List<Integer> others = IntStream.range(0, table.heading().size())
-                .filter(column -> column != password)
-                .boxed()
-                .toList();
-        List<Integer> served = containing(table, others, isServed);
-        requireSameValues(heading, table, served, "addresses", remedy);
-        return (served.isEmpty() ? others : served).get(0);
+        if (table.heading().size() > 2) {
+            throw new IllegalArgumentException("the heading in line " + heading.line()
+                    + " names no address column; give that column the heading \"jid\"");
+        }
+        return 1 - password;
     }
 
     /** Refuses to name the accounts after one column while another gives the same people different login names. */
@@ -218,7 +224,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
     }
 
     private static List<Integer> containing(CsvTable table, List<Integer> columns, Predicate<String> field) {
-        List<CsvRow> sample = table.rows().subList(0, Math.min(table.rows().size(), CsvTable.SAMPLE_ROWS));
+        List<CsvRow> sample = table.rows().subList(0, Math.min(table.rows().size(), SAMPLE_ROWS));
         return columns.stream()
                 .filter(column -> sample.stream().anyMatch(row -> field.test(row.field(column))))
                 .toList();

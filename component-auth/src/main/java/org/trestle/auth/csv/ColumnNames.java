@@ -61,7 +61,7 @@ public final class ColumnNames {
         return heading.fields().stream().map(ColumnNames::normalized).toList();
     }
 
-    private static String normalized(String name) {
+    static String normalized(String name) {
         return IGNORED.matcher(Normalizer.normalize(name, Normalizer.Form.NFKD).toLowerCase(Locale.ROOT))
                 .replaceAll("");
     }

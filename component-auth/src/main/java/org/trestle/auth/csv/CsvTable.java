@@ -1,11 +1,18 @@
 package org.trestle.auth.csv;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVParser;
+import org.apache.commons.csv.CSVRecord;
 
 /**
  * A parsed CSV file of users.
@@ -21,46 +28,133 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     private static final String WORKBOOK =
             "this is a workbook (.xlsx, .ods, .xls), not a text; save it in the spreadsheet program as \"CSV UTF-8\"";
 
-    private static final char[] SEPARATORS = {',', ';', '\t'};
+    private static final String NOT_UTF_8 = "not UTF-8; " + TextDecoder.ADVICE + " (Excel calls it \"CSV UTF-8\")";
+    private static final String OTHER_SEPARATOR =
+            "another separator than the first one in the file (remove any title above "
+                    + "the table, or name the separator in a first line such as sep=;)";
+    private static final String MALFORMED_QUOTE =
+            " has a quote that is not closed, text after a closing quote (write \"\" for a quote inside), or "
+                    + OTHER_SEPARATOR;
+
     private static final Pattern ANY_ADDRESS = Pattern.compile("[^\\s,;\"/<>@]+@[^\\s,;\"/<>@]+");
-    private static final String SEPARATOR_IS = "sep=";
+    private static final Pattern SEPARATOR = Pattern.compile("[,;\t]");
+
+    /** Excel's line that names the separator. */
+    private static final Pattern DECLARED_SEPARATOR = Pattern.compile("\"?sep=([^\"\r\n])");
+
+    private static final Pattern QUOTED_TEXT_OR_SEPARATOR = Pattern.compile("\"[^\"]*+\"|([,;\t])");
+
+    /**
+     * The parser takes a no-break space for text, and passwords equate all spaces (RFC 8265 section 4.2). After Ã it is part of
+     * a damaged à, which the import must notice.
+     */
+    private static final Pattern OTHER_SPACE = Pattern.compile("(?<!Ã)[\\p{Zs}&&[^ ]]");
+
+    /** The number of fields is unlimited, because a record may list all of a user's contacts. */
+    static final int MAX_FIELD_CHARS = 8192;
 
     /** The number of rows at the start of a file that are searched for a header. */
     static final int MAX_ROWS_ABOVE_HEADER = 20;
-
-    static final int SAMPLE_ROWS = 200;
 
     public CsvTable {
         heading = List.copyOf(heading);
         rows = List.copyOf(rows);
     }
 
-    /** Returns the non-empty rows of a file, including any titles and headings. */
+    /**
+     * Returns the non-empty rows of a file (RFC 4180), including any titles and headings.
+     *
+     * @throws IllegalArgumentException if the file cannot be divided into rows; the message quotes nothing from the file
+     */
     public static List<CsvRow> parse(byte[] file) {
         if (isWorkbook(file)) {
-            return List.of(CsvRow.invalid(1, WORKBOOK));
+            throw new IllegalArgumentException(WORKBOOK);
         }
-        String text = TextDecoder.decode(file);
-        CsvParser records = new CsvParser(text, separator(text));
+        String text = OTHER_SPACE.matcher(TextDecoder.decode(file)).replaceAll(" ");
+        Matcher declared = DECLARED_SEPARATOR.matcher(text);
+        if (declared.lookingAt()) {
+            return rows(text, declared.group(1)).stream().skip(1).toList();
+        }
+        String separator = firstSeparator(text);
+        List<CsvRow> rows = rows(text, separator);
+        rows.forEach(row -> requireSeparator(row, separator));
+        return rows;
+    }
+
+    private static String firstSeparator(String text) {
+        return QUOTED_TEXT_OR_SEPARATOR
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(",");
+    }
+
+    private static List<CsvRow> rows(String text, String separator) {
+        CSVFormat format = CSVFormat.RFC4180
+                .builder()
+                .setDelimiter(separator)
+                .setIgnoreSurroundingSpaces(true)
+                .get();
         List<CsvRow> rows = new ArrayList<>();
-        for (CsvRow row = records.next(); row != null; row = records.next()) {
-            rows.add(row);
-        }
-        if (!rows.isEmpty() && rows.get(0).field(0).startsWith(SEPARATOR_IS)) {
-            rows.remove(0);
+        int line = 1;
+        try (CSVParser parser = CSVParser.parse(text, format)) {
+            for (CSVRecord record : parser) {
+                CsvRow row = row(line, record.toList());
+                if (row.error() != null || !row.fields().isEmpty()) {
+                    rows.add(row);
+                }
+                line = (int) parser.getCurrentLineNumber() + 1;
+            }
+        } catch (IOException | UncheckedIOException malformed) {
+            throw new IllegalArgumentException(
+                    TextDecoder.isFullyDecoded(text) ? "line " + line + MALFORMED_QUOTE : "the file is " + NOT_UTF_8,
+                    malformed);
         }
         return rows;
     }
 
-    /** Parses a file. A row is the header if it contains one name from each set in {@code requiredNames}. */
-    public static CsvTable read(byte[] file, List<Set<String>> requiredNames) {
+    private static CsvRow row(int line, List<String> values) {
+        if (!values.stream().allMatch(TextDecoder::isFullyDecoded)) {
+            return CsvRow.invalid(line, NOT_UTF_8);
+        }
+        if (values.stream().anyMatch(value -> value.length() > MAX_FIELD_CHARS)) {
+            return CsvRow.invalid(line, "a field is longer than " + MAX_FIELD_CHARS + " characters");
+        }
+        List<String> fields = new ArrayList<>(values);
+        while (!fields.isEmpty() && fields.get(fields.size() - 1).isEmpty()) {
+            fields.remove(fields.size() - 1);
+        }
+        return new CsvRow(line, fields, values.size(), null);
+    }
+
+    /** Refuses a file whose first separator is not that of its table, because the parts of a field would become names and passwords. */
+    private static void requireSeparator(CsvRow row, String separator) {
+        boolean usesAnother = row.fields().stream()
+                .filter(field -> SEPARATOR.matcher(field.replace(separator, "")).find())
+                .anyMatch(field -> row.fields().size() == 1 || field.contains("@") || isJoinedHeading(field));
+        if (usesAnother && row.fields().stream().noneMatch(CsvTable::isAddress)) {
+            throw new IllegalArgumentException("line " + row.line() + " has " + OTHER_SEPARATOR);
+        }
+    }
+
+    private static boolean isJoinedHeading(String field) {
+        List<String> names =
+                SEPARATOR.splitAsStream(field).map(ColumnNames::normalized).toList();
+        return names.stream().anyMatch(ColumnNames.ADDRESS::contains)
+                && names.stream().anyMatch(ColumnNames.PASSWORD::contains);
+    }
+
+    /** Parses a file as {@link #parse} does. A row is the header if it contains one of the {@code knownNames}. */
+    public static CsvTable read(byte[] file, Set<String> knownNames) {
         List<CsvRow> rows = parse(file);
         for (int i = 0; i < Math.min(rows.size(), MAX_ROWS_ABOVE_HEADER); i++) {
             List<String> names = ColumnNames.of(rows.get(i));
             if (rows.get(i).fields().stream().anyMatch(CsvTable::isAddress)) {
                 break;
             }
-            if (requiredNames.stream().allMatch(aliases -> names.stream().anyMatch(aliases::contains))) {
+            if (names.stream().anyMatch(knownNames::contains)) {
                 return new CsvTable(names, rows.subList(i + 1, rows.size()));
             }
         }
@@ -83,55 +177,8 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
         return -1;
     }
 
-    /** Returns the first column with the most matching fields, or -1 if no field matches. */
-    public int columnMatchingMost(Predicate<String> field) {
-        int[] counts = new int[columns()];
-        for (CsvRow row : rows.subList(0, Math.min(rows.size(), SAMPLE_ROWS))) {
-            for (int column = 0; column < row.fields().size(); column++) {
-                counts[column] += field.test(row.field(column)) ? 1 : 0;
-            }
-        }
-        int best = -1;
-        for (int column = 0; column < counts.length; column++) {
-            best = counts[column] > (best < 0 ? 0 : counts[best]) ? column : best;
-        }
-        return best;
-    }
-
-    private int columns() {
-        return rows.stream().mapToInt(row -> row.fields().size()).max().orElse(0);
-    }
-
     /** Whether a field looks like user@domain. */
     public static boolean isAddress(String field) {
         return ANY_ADDRESS.matcher(field).matches();
-    }
-
-    /**
-     * Detects the field separator. If the file starts with Excel's "sep=" line, that line names it. Otherwise each
-     * candidate separator is tried on the first rows. The best candidate is the one that yields the most rows with
-     * several fields, one of which is an address.
-     */
-    private static char separator(String text) {
-        int offset = text.startsWith("\"") ? 1 : 0;
-        if (text.startsWith(SEPARATOR_IS, offset) && text.length() > offset + SEPARATOR_IS.length()) {
-            return text.charAt(offset + SEPARATOR_IS.length());
-        }
-        char best = SEPARATORS[0];
-        int bestScore = -1;
-        for (char separator : SEPARATORS) {
-            CsvParser records = new CsvParser(text, separator);
-            int score = 0;
-            CsvRow row = records.next();
-            for (int i = 0; row != null && i < SAMPLE_ROWS; i++, row = records.next()) {
-                boolean address = row.fields().stream().anyMatch(CsvTable::isAddress);
-                score += row.fields().size() < 2 ? 0 : address ? SAMPLE_ROWS : 1;
-            }
-            if (score > bestScore) {
-                best = separator;
-                bestScore = score;
-            }
-        }
-        return best;
     }
 }

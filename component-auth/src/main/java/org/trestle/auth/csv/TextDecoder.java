@@ -75,7 +75,7 @@ public final class TextDecoder {
      * Returns whether the character is whitespace or an invisible mark that can be trimmed from the ends of a text.
      * Zero-width joiners are not trimmed, because they change how adjacent characters are displayed.
      */
-    static boolean isInvisible(char character) {
+    private static boolean isInvisible(char character) {
         return Character.isWhitespace(character)
                 || Character.isSpaceChar(character)
                 || INVISIBLE.indexOf(character) >= 0;

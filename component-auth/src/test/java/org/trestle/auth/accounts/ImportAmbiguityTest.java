@@ -40,12 +40,15 @@ final class ImportAmbiguityTest {
             Exported by,al@x~Email,Department~bob@x,Sales         | heading in line 2 names no password column
             jid,password~al@x,one~Email,Department~bob@x,Sales    | line 3 is a second heading
             jid,Password,New password~bob@x,one,Sales             | columns 2 and 3
-            Manager,Employee,Password~al@x,bob@x,Sales            | columns 1 and 2
+            Manager,Employee,Password~al@x,bob@x,Sales            | names no address column
             Username,Password,Email~al,one,al@x~bm,Sales,bob@x    | differ in line 3
             Email,Password,Login~bob@x,Sales,4711                 | columns 3 and 1
             User,Password,Email~bm@corp,Sales,bob@x               | columns 1 and 3
             SamAccountName,UserPrincipalName,Pwd~bm,bob@x,Sales   | columns 1 and 2
-            uid,Contact,Password~bm,bob@x,Sales                   | columns 1 and 2
+            uid,Contact,Password~bm,bob@x,Sales                   | names no address column
+            al@x,one~Sales,bob@x                                  | line 2 has its address in the second column
+            Staff, 2026~jid;password~bob;Sales                    | line 2 has another separator
+            al@x,one~bob@x,"Sales                                 | line 2 has a quote that is not closed
             ~ ~,,~                                                | the file is empty
             Staff~jid,password~                                   | a heading but no users
             """)
@@ -100,16 +103,18 @@ final class ImportAmbiguityTest {
             al@x,one~#bob@x,two                                       | CSV has no comments
             al@x,one~Bob Berg,two                                     | field 1 is no user@domain
             al@x,one~CORP\\bob,two                                    | field 1 is no user@domain
-            al@x,one~two,bob@x                                        | field 1 is no user@domain
             Email,Password~al@x,one~none,two                          | need the heading jid,password
             al@x,one~bob@x,#NAME?                                     | error value
             al@x;one~bob@x;1,23457E+11                                | rounded
             al@x,one~bob@x,="007"                                     | formula
             al@x,one~bob@x,****                                       | masked
+            al@x,one~bob@x,two\u200E                                  | invisible character
+            al@x,one~bob@x,\u200F"two"                                | invisible character
             al@x,one~bob@x,NULL                                       | placeholder
             al@x,one~bob@x,“two”                                      | typographic
             al@x,one~bob@x,$2y$10$abcdefghijklmnopqrstuv              | hash
             al@x,one~bob@x,{SSHA}abcdefghijklmnopqrstuv               | hash
+            al@x,one~bob@x,lÃ\u00A0-bas                                | Windows-1252
             al@x,one~bob@x,GrÃ¼ÃŸe                                    | Windows-1252
             """)
     void aDamagedRowIsSkippedWithItsCause(String text, String expected) throws Exception {

@@ -36,7 +36,9 @@ final class ImportFileTest {
             String end = pick(random, "\n", "\r\n", "\r");
             boolean heading = random.nextBoolean();
             List<Integer> order = new ArrayList<>(heading && random.nextBoolean() ? List.of(0, 1, 2) : List.of(0, 1));
-            Collections.shuffle(order, random);
+            if (heading) {
+                Collections.shuffle(order, random);
+            }
             StringBuilder text = new StringBuilder();
             if (heading) {
                 text.append(pick(random, "", "Users of 2026" + end + end, "sep=" + separator + end));
@@ -96,7 +98,7 @@ final class ImportFileTest {
                 "كلمة المرور;البريد الإلكتروني\none;anna@x",
                 "نام کاربری,رمز عبور\nanna@x,one",
                 "نام\u200Cکاربری,گذرواژه\nanna@x,one",
-                "\u200Fanna@x,one\u200E",
+                "\u200Fanna@x\u200E,one",
                 "\"\u202Banna@x\u202C\",one"
             })
     void rightToLeftFilesGiveTheSameTable(String text) throws Exception {
@@ -109,8 +111,8 @@ final class ImportFileTest {
     @Test
     void recognizesAWorkbook() throws Exception {
         for (byte[] begin : List.of(new byte[] {'P', 'K', 3, 4, 0}, new byte[] {-48, -49, 17, -32, -95, 0})) {
-            ImportFile read = ImportFile.read(begin, DOMAINS);
-            assertTrue(read.errors().get(0).toString().contains("this is a workbook"), read.toString());
+            Exception refused = assertThrows(AccountException.class, () -> ImportFile.read(begin, DOMAINS));
+            assertTrue(String.valueOf(refused.getMessage()).contains("this is a workbook"), refused.getMessage());
         }
     }
 
@@ -143,9 +145,14 @@ final class ImportFileTest {
                 "an na@x:SECRET"
             })
     void noMessageRepeatsWhatMayBeAPassword(String text) throws Exception {
-        ImportFile read = ImportFile.read(text.getBytes(StandardCharsets.UTF_8), DOMAINS);
-        assertEquals(text.equals("SECRET,anna@x") ? 0 : 1, read.refused());
-        assertFalse(read.errors().toString().contains("SE"), read.errors().toString());
-        assertFalse(read.errors().toString().contains("CRET"), read.errors().toString());
+        String message;
+        try {
+            ImportFile read = ImportFile.read(text.getBytes(StandardCharsets.UTF_8), DOMAINS);
+            assertEquals(1, read.refused());
+            message = read.errors().toString();
+        } catch (AccountException refused) {
+            message = String.valueOf(refused.getMessage());
+        }
+        assertFalse(message.contains("SE") || message.contains("CRET"), message);
     }
 }

@@ -237,7 +237,7 @@ final class ReplicatedAccountStoreTest {
                 + "no jid,one\r\n"
                 + "eve@x,\r\n"
                 + "ALICE@x,again\r\n"
-                + "\"open@x,one\r\n"
+                + "fred@x,****\r\n"
                 + "old@x,long after\r\n";
         ImportReport report = imported(file);
         assertEquals(2, report.added());

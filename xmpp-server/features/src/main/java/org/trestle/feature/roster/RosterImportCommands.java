@@ -14,6 +14,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.csv.ColumnNames;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
+import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
@@ -67,7 +68,12 @@ public final class RosterImportCommands {
 
     private ImportResult importAll(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
-        CsvTable table = CsvTable.read(request.terminal().file(request.argument(0)), List.of(ColumnNames.ADDRESS));
+        CsvTable table;
+        try {
+            table = CsvTable.read(request.terminal().file(request.argument(0)), ColumnNames.ADDRESS);
+        } catch (IllegalArgumentException unreadable) {
+            throw new ConsoleException("nothing was imported: " + unreadable.getMessage(), unreadable);
+        }
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         List<String> errors = new ArrayList<>();
         for (CsvRow row : table.rows()) {
@@ -119,11 +125,11 @@ public final class RosterImportCommands {
         BareJid account = null;
         List<BareJid> contacts = new ArrayList<>();
         for (int column = 0; column < row.fields().size(); column++) {
-            if (row.field(column).isEmpty() || (column != first && !isContact(table, column))) {
+            String field = TextDecoder.trim(row.field(column));
+            if (field.isEmpty() || (column != first && !isContact(table, column))) {
                 continue;
             }
-            if (!(Jid.parse(UserNameArguments.complete(row.field(column), primaryDomain.get()))
-                    instanceof BareJid jid)) {
+            if (!(Jid.parse(UserNameArguments.complete(field, primaryDomain.get())) instanceof BareJid jid)) {
                 return "field " + (column + 1) + " is not of the form user@domain";
             }
             if (accounts.status(jid.toString()).isGuest()) {
