@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
+import org.bouncycastle.asn1.ASN1UTF8String;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.prep.CredentialNormalizer;
 
@@ -34,7 +35,6 @@ public final class ClientCertificates {
 
     private static final String CLIENT_USE = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USE = "2.5.29.37.0";
-    private static final int OTHER_NAME = 0;
     private static final int EMAIL = 1;
     private static final int DNS = 2;
 
@@ -118,7 +118,7 @@ public final class ClientCertificates {
 
     private static List<String> named(X509Certificate certificate, CertificateJidField source, String domain) {
         return switch (source) {
-            case XMPP_ADDR -> alternatives(certificate, OTHER_NAME);
+            case XMPP_ADDR -> OtherNames.of(certificate, OtherNames.XMPP_ADDR, ASN1UTF8String.class);
             case EMAIL -> alternatives(certificate, EMAIL);
             case DNS ->
                 alternatives(certificate, DNS).stream()
@@ -136,10 +136,8 @@ public final class ClientCertificates {
         try {
             Collection<List<?>> all = certificate.getSubjectAlternativeNames();
             for (List<?> each : all == null ? List.<List<?>>of() : all) {
-                Object value = Integer.valueOf(kind).equals(each.get(0)) ? each.get(1) : null;
-                String text = value instanceof byte[] der ? XmppAddr.read(der) : (String) value;
-                if (text != null) {
-                    found.add(text);
+                if (Integer.valueOf(kind).equals(each.get(0))) {
+                    found.add((String) each.get(1));
                 }
             }
         } catch (CertificateParsingException damaged) {

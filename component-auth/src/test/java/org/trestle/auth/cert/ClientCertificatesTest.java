@@ -3,14 +3,17 @@ package org.trestle.auth.cert;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Random;
+import org.bouncycastle.asn1.ASN1UTF8String;
 import org.junit.jupiter.api.Test;
 
 /** Uses certificates generated with OpenSSL, to test its encoding of names. */
@@ -90,22 +93,20 @@ final class ClientCertificatesTest {
 
     @Test
     void malformedNamesAreIgnoredAndNeverThrow() throws Exception {
-        byte[] name = null;
-        for (List<?> each : Objects.requireNonNull(certificate("one").getSubjectAlternativeNames())) {
-            name = (byte[]) each.get(1);
+        byte[] valid = certificate("one").getEncoded();
+        assertEquals(List.of("alice@trestle.test"), xmppAddresses(valid));
+        int name = new String(valid, StandardCharsets.ISO_8859_1).indexOf("\14\22alice@trestle.test");
+        for (int offset : new int[] {-3, -2, -1, 0, 1, 2}) { // The identifier, both tags and lengths, and the text.
+            byte[] changed = valid.clone();
+            changed[name + offset] = (byte) (offset == 0 ? 0x16 : offset == -3 ? 0x07 : 0xff);
+            assertEquals(List.of(), xmppAddresses(changed), "offset " + offset);
         }
-        Objects.requireNonNull(name);
-        assertEquals("alice@trestle.test", XmppAddr.read(name));
-        for (int length = 0; length < name.length; length++) {
-            assertNull(XmppAddr.read(java.util.Arrays.copyOf(name, length)));
-        }
-        Random random = new Random(120);
-        for (int i = 0; i < 20_000; i++) {
-            byte[] changed = name.clone();
-            changed[random.nextInt(changed.length)] = (byte) random.nextInt(256);
-            changed[random.nextInt(changed.length)] = (byte) random.nextInt(256);
-            XmppAddr.read(changed);
-        }
+    }
+
+    private static List<String> xmppAddresses(byte[] encoded) throws CertificateException {
+        X509Certificate certificate = (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
+        return OtherNames.of(certificate, OtherNames.XMPP_ADDR, ASN1UTF8String.class);
     }
 
     private List<String> accounts(String name, CertificateJidField... sources) {

@@ -3,14 +3,12 @@ package org.trestle.feature.federation.stream;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;
-import java.security.cert.CertificateEncodingException;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Date;
 import java.util.HashSet;
@@ -20,13 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.bouncycastle.asn1.ASN1String;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.Extensions;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.OtherName;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.cert.OtherNames;
 import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.net.SubjectAltNames;
@@ -37,7 +30,6 @@ import org.trestle.net.SubjectAltNames;
  * {@code clientAuth}. Revocation is not checked. Thread-safe.
  */
 public final class PeerCertificateVerifier {
-    private static final String XMPP_ADDR = "1.3.6.1.5.5.7.8.5";
     private static final String SRV_NAME = "1.3.6.1.5.5.7.8.7";
 
     /** The purposes serverAuth, clientAuth and anyExtendedKeyUsage. */
@@ -104,20 +96,12 @@ public final class PeerCertificateVerifier {
     }
 
     /** Returns whether the certificate has the domain as an XmppAddr or an SRV-ID (RFC 6120 13.7.1.2.1). */
-    private static boolean hasXmppName(X509Certificate certificate, String domain) throws CertificateEncodingException {
-        Extensions extensions = new JcaX509CertificateHolder(certificate).getExtensions();
-        GeneralNames names =
-                extensions == null ? null : GeneralNames.fromExtensions(extensions, Extension.subjectAlternativeName);
-        Map<String, String> expected =
-                Map.of(XMPP_ADDR, domain, SRV_NAME, "_xmpp-server." + SubjectAltNames.ascii(domain));
-        return names != null
-                && Arrays.stream(names.getNames())
-                        .filter(name -> name.getTagNo() == GeneralName.otherName)
-                        .map(name -> OtherName.getInstance(name.getName()))
-                        .anyMatch(name -> name.getValue() instanceof ASN1String value
-                                && value.getString()
-                                        .equalsIgnoreCase(
-                                                expected.get(name.getTypeID().getId())));
+    private static boolean hasXmppName(X509Certificate certificate, String domain) {
+        String service = "_xmpp-server." + SubjectAltNames.ascii(domain);
+        return OtherNames.of(certificate, OtherNames.XMPP_ADDR, ASN1String.class).stream()
+                        .anyMatch(domain::equalsIgnoreCase)
+                || OtherNames.of(certificate, SRV_NAME, ASN1String.class).stream()
+                        .anyMatch(service::equalsIgnoreCase);
     }
 
     private Set<TrustAnchor> anchors() throws GeneralSecurityException {
