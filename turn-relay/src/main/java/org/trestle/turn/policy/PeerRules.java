@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.AddressFamily;
 import org.trestle.base.address.IpNetwork;
+import org.trestle.base.address.SpecialPurposeIpRanges;
 import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.relay.RelayPortUsage;
