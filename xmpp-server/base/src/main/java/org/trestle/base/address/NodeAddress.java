@@ -1,5 +1,7 @@
 package org.trestle.base.address;
 
+import com.google.common.net.HostAndPort;
+
 /**
  * The address of one of a node's ports. It is an attribute of the node, not its identity.
  *
@@ -20,30 +22,17 @@ public record NodeAddress(String host, int port) {
 
     /** Reads {@code host}, {@code host:port} or {@code [v6]:port}. */
     public static NodeAddress parse(String text, int defaultPort) {
-        String host = text;
-        int port = defaultPort;
-        int colon = text.lastIndexOf(':');
-        boolean bracketed = text.startsWith("[");
-        if (bracketed) {
-            int close = text.indexOf(']');
-            if (close < 0) {
-                throw new IllegalArgumentException("missing ']' in \"" + text + "\"");
-            }
-            host = text.substring(1, close);
-            colon = close + 1 < text.length() && text.charAt(close + 1) == ':' ? close + 1 : -1;
-        } else if (colon >= 0 && text.indexOf(':') != colon) {
-            colon = -1; // The text is an IPv6 address without brackets or port.
-        } else if (colon >= 0) {
-            host = text.substring(0, colon);
+        HostAndPort address;
+        try {
+            address = HostAndPort.fromString(text);
+        } catch (IllegalArgumentException malformed) {
+            throw new IllegalArgumentException(
+                    "expected HOST, HOST:PORT or [IPV6]:PORT, with a port from 1 to 65535", malformed);
         }
-        if (colon >= 0) {
-            try {
-                port = Integer.parseInt(text.substring(colon + 1));
-            } catch (NumberFormatException notANumber) {
-                throw new IllegalArgumentException("not a port: \"" + text.substring(colon + 1) + "\"", notANumber);
-            }
+        if (text.endsWith(":") && !address.getHost().endsWith(":")) {
+            throw new IllegalArgumentException("the port is missing after the colon in \"" + text + "\"");
         }
-        return new NodeAddress(host, port);
+        return new NodeAddress(address.getHost(), address.getPortOrDefault(defaultPort));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package org.trestle.feature.oidc;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,7 @@ final class BrowserSessions implements SingleSignOn {
         this.links = new IdentityLinkStore(tables);
         this.settings = new OidcSettingsStore(tables);
         this.grants = grants;
-        this.cookie = new EncryptedCookie("__Host-trestle-sso", "Strict", LIFETIME, clusterKey, grants::now);
+        this.cookie = new EncryptedCookie("__Host-trestle-sso", SameSite.Strict, LIFETIME, clusterKey, grants::now);
     }
 
     /** Starts a session, and completes with {@code response} and the session's cookie. */

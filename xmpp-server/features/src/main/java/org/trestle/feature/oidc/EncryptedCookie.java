@@ -10,6 +10,7 @@ import com.nimbusds.jwt.EncryptedJWT;
 import com.nimbusds.jwt.JWTClaimsSet;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.cookie.Cookie;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import java.text.ParseException;
 import java.time.Duration;
@@ -23,15 +24,13 @@ import org.trestle.net.http.HttpRouteResponse;
 /**
  * A cookie whose values are encrypted and authenticated with a key that all nodes derive from the cluster key. Any node can
  * therefore continue what another has started, and a visitor who has not signed in makes the server store nothing. Thread-safe.
- *
- * @param sameSite the cookie's {@code SameSite} attribute
  */
-record EncryptedCookie(String name, String sameSite, Duration lifetime, ClusterKey clusterKey, InstantSource clock) {
+record EncryptedCookie(String name, SameSite sameSite, Duration lifetime, ClusterKey clusterKey, InstantSource clock) {
     private static final String VALUES = "values";
     private static final JWEHeader HEADER = new JWEHeader(JWEAlgorithm.DIR, EncryptionMethod.A256GCM);
 
     HttpRouteResponse set(HttpRouteResponse response, List<String> values) {
-        return withCookie(response, encrypt(values), lifetime);
+        return response.withCookie(name, encrypt(values), lifetime, sameSite);
     }
 
     String encrypt(List<String> values) {
@@ -56,7 +55,7 @@ record EncryptedCookie(String name, String sameSite, Duration lifetime, ClusterK
     }
 
     HttpRouteResponse clear(HttpRouteResponse response) {
-        return withCookie(response, "", Duration.ZERO);
+        return response.withCookie(name, "", Duration.ZERO, sameSite);
     }
 
     /** Returns the values, or an empty list if the request has no genuine, unexpired cookie. */
@@ -89,12 +88,5 @@ record EncryptedCookie(String name, String sameSite, Duration lifetime, ClusterK
 
     private byte[] key() {
         return clusterKey.derive("cookie", name);
-    }
-
-    private HttpRouteResponse withCookie(HttpRouteResponse response, String value, Duration maxAge) {
-        return response.with(
-                HttpHeaderNames.SET_COOKIE,
-                name + "=" + value + "; Path=/; Max-Age=" + maxAge.toSeconds() + "; Secure; HttpOnly; SameSite="
-                        + sameSite);
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.feature.oidc;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -93,8 +94,8 @@ public final class SignInRoute implements HttpRoute {
         this.journal = journal;
         this.timers = timers;
         // The browser must send this cookie with the provider's redirect, so it cannot be strict.
-        this.pendingCookie =
-                new EncryptedCookie("__Host-trestle-sso-pending", "Lax", MAX_SIGN_IN_TIME, clusterKey, timers::now);
+        this.pendingCookie = new EncryptedCookie(
+                "__Host-trestle-sso-pending", SameSite.Lax, MAX_SIGN_IN_TIME, clusterKey, timers::now);
         this.trials = new TrialLinks(clusterKey, timers);
         this.requests = new KeyedRateLimiter(SINGLE_SIGN_ON_REQUESTS, timers::nanos);
     }

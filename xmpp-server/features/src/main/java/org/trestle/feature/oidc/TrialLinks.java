@@ -1,5 +1,6 @@
 package org.trestle.feature.oidc;
 
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.auth.keys.ClusterKey;
@@ -16,7 +17,7 @@ final class TrialLinks {
 
     TrialLinks(ClusterKey clusterKey, Timers timers) {
         // The token travels in the link, and is never set as a cookie.
-        this.tokens = new EncryptedCookie("trestle-sso-trial", "Strict", LIFETIME, clusterKey, timers::now);
+        this.tokens = new EncryptedCookie("trestle-sso-trial", SameSite.Strict, LIFETIME, clusterKey, timers::now);
     }
 
     /** Returns the path and the query of a new link. Blocks. */

@@ -3,7 +3,11 @@ package org.trestle.net.http;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
+import io.netty.handler.codec.http.cookie.DefaultCookie;
+import io.netty.handler.codec.http.cookie.ServerCookieEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +74,17 @@ public record HttpRouteResponse(
         List<Header> more = new ArrayList<>(headers);
         more.add(new Header(name, value));
         return new HttpRouteResponse(status, more, content, source);
+    }
+
+    /** Returns a copy that sets a cookie for all paths, which is hidden from scripts and sent only over HTTPS. */
+    public HttpRouteResponse withCookie(String name, String value, Duration maxAge, SameSite sameSite) {
+        DefaultCookie cookie = new DefaultCookie(name, value);
+        cookie.setPath("/");
+        cookie.setMaxAge(maxAge.toSeconds());
+        cookie.setSecure(true);
+        cookie.setHttpOnly(true);
+        cookie.setSameSite(sameSite);
+        return with(HttpHeaderNames.SET_COOKIE, ServerCookieEncoder.STRICT.encode(cookie));
     }
 
     /** Returns this response with {@code Connection: close}, after which the server closes the connection. */

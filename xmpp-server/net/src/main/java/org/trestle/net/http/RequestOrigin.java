@@ -15,10 +15,12 @@ import org.trestle.net.peer.ConnectionPeer;
  */
 record RequestOrigin(ConnectionPeer peer, boolean secure, boolean mayServe, String host) {
     /** A host name or address with an optional port. The value is copied into links and headers, so nothing else is allowed. */
-    private static final Pattern HOST = Pattern.compile("([\\w.-]{1,253}|\\[[0-9a-fA-F:.]{2,45}])(:\\d{1,5})?");
+    private static final Pattern HOST = Pattern.compile("([\\w.-]{1,253}|\\[[0-9a-fA-F:.]{2,45}])(?::(\\d{1,5}))?");
 
     static boolean isHost(String text) {
         Matcher host = HOST.matcher(text);
-        return host.matches() && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
+        return host.matches()
+                && (host.group(2) == null || Integer.parseInt(host.group(2)) <= 0xffff)
+                && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
     }
 }

@@ -1,5 +1,6 @@
 package org.trestle.net.http;
 
+import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -110,7 +111,7 @@ public final class TrustedProxyPolicy {
     }
 
     private static String withPort(String host, int port, boolean secure) {
-        boolean hasPort = host.lastIndexOf(':') > host.lastIndexOf(']');
+        boolean hasPort = HostAndPort.fromString(host).hasPort();
         return hasPort || port == 0 || port == (secure ? 443 : 80) ? host : host + ":" + port;
     }
 

@@ -30,8 +30,7 @@ final class HostArgument {
             throw invalidHost(text, invalid.getMessage());
         }
         if (text.startsWith("[")) {
-            boolean bracketsClosed = text.endsWith("]") || text.contains("]:");
-            if (!bracketsClosed || !NetUtil.isValidIpV6Address(address.host())) {
+            if (!NetUtil.isValidIpV6Address(address.host())) {
                 throw invalidHost(text, "the text in brackets is not an IPv6 address");
             }
         } else if (address.host().indexOf(':') >= 0) {

@@ -1,8 +1,10 @@
 package org.trestle.admin.web.login;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -196,9 +198,7 @@ public final class AdminAuthenticator {
                                             "the session could not be replicated, so you are logged in on this node only");
                                 }
                             })
-                            .with(
-                                    HttpHeaderNames.SET_COOKIE,
-                                    cookie(request, newSession.token(), WebSessionStore.LIFETIME)));
+                            .withCookie(name(request), newSession.token(), WebSessionStore.LIFETIME, SameSite.Strict));
         });
     }
 
@@ -227,7 +227,7 @@ public final class AdminAuthenticator {
 
     private static HttpRouteResponse loggedOut(HttpRequest request) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true))
-                .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
+                .withCookie(name(request), "", Duration.ZERO, SameSite.Strict);
     }
 
     /**
@@ -240,7 +240,7 @@ public final class AdminAuthenticator {
                         "this browser is logged out, but the cluster could not record the logout; the "
                                 + "session expires after " + WebSessionStore.LIFETIME.toHours()
                                 + " hours, or immediately if you change the password")
-                .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
+                .withCookie(name(request), "", Duration.ZERO, SameSite.Strict);
     }
 
     /** Returns why an unexpired session has ended, or null if it is valid. */
@@ -295,18 +295,12 @@ public final class AdminAuthenticator {
         return BrowserKey.cookie(request, name(request));
     }
 
-    private static String cookie(HttpRequest request, String token, Duration lifetime) {
-        return name(request) + "=" + token + "; Path=/; Max-Age=" + lifetime.toSeconds()
-                + "; Secure; HttpOnly; SameSite=Strict";
-    }
-
     /**
      * Returns the cookie name. It includes the port because browsers send a cookie to all ports of a host, each of
      * which may belong to a different node.
      */
     private static String name(HttpRequest request) {
-        String host = request.host();
-        int port = host.lastIndexOf(':');
-        return "__Host-trestle" + (port > host.lastIndexOf(']') ? "-" + host.substring(port + 1) : "");
+        HostAndPort host = HostAndPort.fromString(request.host());
+        return "__Host-trestle" + (host.hasPort() ? "-" + host.getPort() : "");
     }
 }

@@ -175,7 +175,7 @@ final class AdminAuthenticatorTest {
         String cookie = answer.headers().firstValue("set-cookie").orElseThrow();
         assertTrue(
                 cookie.matches(
-                        "__Host-trestle-\\d+=[\\w-]{43}\\.\\.0; Path=/; Max-Age=43200; Secure; HttpOnly; SameSite=Strict"),
+                        "__Host-trestle-\\d+=[\\w-]{43}\\.\\.0; Max-Age=43200; Expires=[^;]+; Path=/; Secure; (?i:HttpOnly); SameSite=Strict"),
                 cookie);
         String[] shown = {"Cookie", "theme=dark; " + cookie.split(";")[0]};
         assertEquals("admin@example.com", listener.get("/private", shown).body());

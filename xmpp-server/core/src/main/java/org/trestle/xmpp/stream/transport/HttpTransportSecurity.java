@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream.transport;
 
+import com.google.common.net.HostAndPort;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -60,22 +61,16 @@ public record HttpTransportSecurity(
      */
     public String redirectUrl(String scheme, String other, String path) {
         int query = target.indexOf('?');
-        return scheme + (isSecured ? "s" : "") + "://" + other.substring(0, end(other)) + host.substring(end(host))
-                + path + (query < 0 ? "" : target.substring(query));
+        HostAndPort requested = HostAndPort.fromString(host);
+        HostAndPort name = HostAndPort.fromHost(HostAndPort.fromString(other).getHost());
+        return scheme + (isSecured ? "s" : "") + "://"
+                + (requested.hasPort() ? name.withDefaultPort(requested.getPort()) : name) + path
+                + (query < 0 ? "" : target.substring(query));
     }
 
     /** Omits the target, which may contain a token. */
     @Override
     public String toString() {
         return peer + " " + query;
-    }
-
-    /**
-     * Returns the index at which the host name ends in a {@code host:port} string. That is the index of the colon, or
-     * the string's length if it has no port.
-     */
-    private static int end(String host) {
-        int colon = host.lastIndexOf(':');
-        return colon > host.lastIndexOf(']') ? colon : host.length();
     }
 }
