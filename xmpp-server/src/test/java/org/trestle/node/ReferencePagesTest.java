@@ -67,6 +67,7 @@ final class ReferencePagesTest {
                 `--token-file`, `--ticket-file`, `--password-file`, `--shared-secret-file` and `--passcode-file` read the argument of that name from a file,
                 or with `-` from standard input.
 
+                Times and sizes are written [as in options](options.md#durations-and-sizes).
                 A user's name without a domain is in the primary domain. Where a command takes a user or a domain, a word with a dot is
                 a domain unless an account has that name; a final dot, as in `spam.example.`, always makes it a domain.
                 """);
@@ -203,13 +204,20 @@ final class ReferencePagesTest {
     void options() throws IOException {
         GeneratedPage page = new GeneratedPage("options.md", "Configuration options", """
                 A node reads its options from `/etc/trestle/trestle.conf`, or from the file given to `trestle run --config`. The syntax is HOCON:
-                `trestle.listen.client = 5222` and `trestle { listen { client = 5222 } }` are equivalent. Durations are written like `30 s` or
-                `5 min`, sizes like `256 KiB`, and lists like `["a", "b"]`; `null` means that the option is not set. Settings that the whole
+                `trestle.listen.client = 5222` and `trestle { listen { client = 5222 } }` are equivalent. Lists are written
+                like `["a", "b"]`; `null` means that the option is not set. Settings that the whole
                 cluster shares are changed with [commands](commands.md) or a [settings file](settings.md) instead.
 
                 The file may be in UTF-8, or in UTF-16 with a byte order mark, and may have any line endings. Flags are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`.
                 The letter case of flags and units does not matter. Enclose a value in double quotes if it contains a character such as `:`, `@`
                 or `#`. The same rules apply to included files and to the file of a standalone relay. Each option below is shown with its default.
+
+                ## Durations and sizes
+
+                Options, commands and the settings file read them alike. A number may have a decimal point, but no comma.
+
+                - A **duration** is one or more numbers with the units `ms`, `s`, `m` or `min`, `h` and `d`, or their full names: `5 min`, `1h30m`, `2d`.
+                - A **size** has the unit `B`, `K`, `M`, `G` or `T`, in powers of 1024: `2G`, `2GB` and `2 GiB` are equal. An option may omit `B`.
                 """);
         addScopes(page);
         Map<String, List<OptionReference.Item>> sections = OptionReference.read().stream()

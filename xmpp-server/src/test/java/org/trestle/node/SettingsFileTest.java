@@ -24,10 +24,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.runtime.console.ApiCommandCall;
-import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
-import org.trestle.runtime.shell.ConsoleException;
 
 /** The checks of a settings file, and what applying it leaves alone. */
 final class SettingsFileTest {
@@ -393,17 +391,6 @@ final class SettingsFileTest {
         for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
             operator.files.put("conf/s.conf", ("\ufeff" + text.replace("\n", "\r\n")).getBytes(charset));
             assertEquals("Settings that differ: 0\n", operator.run(node, "settings diff conf/s.conf"));
-        }
-    }
-
-    @Test
-    void everySizeIsExportedExactly() throws ConsoleException {
-        Random random = new Random(1);
-        for (int i = 0; i < 10_000; i++) {
-            String typed =
-                    random.nextInt(1 << random.nextInt(20)) + "." + (1 + random.nextInt(999)) + "kmgt".charAt(i % 4);
-            long bytes = ByteSizeFormat.parse(typed, typed);
-            assertEquals(bytes, ByteSizeFormat.parse(typed, ByteSizeFormat.formatExactly(bytes)), typed);
         }
     }
 

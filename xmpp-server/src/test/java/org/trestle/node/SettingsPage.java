@@ -30,7 +30,7 @@ final class SettingsPage {
             }
             ```
 
-            - **Syntax.** Enclose names with dots or `@` in double quotes. Do the same for a text with `#`, and give each duration a unit. Two different values for one setting are
+            - **Syntax.** Enclose names with dots or `@` in double quotes. Do the same for a text with `#`, and give each [duration](options.md#durations-and-sizes) a unit. Two different values for one setting are
               refused. `null` or `none` clears a field, and `{ text = "none" }` is that word itself. The file has no includes or substitutions, and at most 4 MiB or about 100,000 lines.
             - **Secrets.** A secret or file is `{ file = PATH }`, relative to the settings file, or `{ env = NAME }`. The program `trestle` reads it with
               your permissions; over SSH and HTTPS, no reference is read. An export adds `optional = true`, which keeps the cluster's value if the reference

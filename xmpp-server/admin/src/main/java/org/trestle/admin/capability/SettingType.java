@@ -1,8 +1,8 @@
 package org.trestle.admin.capability;
 
-import com.typesafe.config.ConfigException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
@@ -144,11 +144,7 @@ public record SettingType(
         if (text.chars().noneMatch(Character::isLetter) && !isEvidentlyMillis(text, max)) {
             throw new ConsoleException("a duration needs a unit, as in 90s, 10m, 12h or 7d");
         }
-        try {
-            return LenientValueParser.duration(text);
-        } catch (ConfigException severalUnits) {
-            return TimeArgument.parseDuration(text, max);
-        }
+        return TimeArgument.parseDuration(text, "ms", ChronoUnit.FOREVER.getDuration());
     }
 
     /** HOCON reads a bare number as milliseconds. Its author meant that if it is whole minutes, and too large for seconds. */

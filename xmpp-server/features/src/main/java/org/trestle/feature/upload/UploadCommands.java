@@ -204,8 +204,9 @@ public final class UploadCommands implements Subsystem {
     }
 
     private static String describe(UploadPolicy policy) {
-        return ByteSizeFormat.format(policy.fileBytes()) + " per file, " + ByteSizeFormat.format(policy.accountBytes())
-                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept "
+        return ByteSizeFormat.formatExactly(policy.fileBytes()) + " per file, "
+                + ByteSizeFormat.formatExactly(policy.accountBytes())
+                + " per account, " + ByteSizeFormat.formatExactly(policy.totalBytes()) + " in total, kept "
                 + describeRetention(policy);
     }
 
@@ -293,7 +294,7 @@ public final class UploadCommands implements Subsystem {
     static long size(String option, String text, long max) throws ConsoleException {
         long bytes = ByteSizeFormat.parse(option, text);
         if (bytes > max) {
-            throw new ConsoleException(option + " must be at most " + ByteSizeFormat.format(max));
+            throw new ConsoleException(option + " must be at most " + ByteSizeFormat.formatExactly(max));
         }
         return bytes;
     }

@@ -35,6 +35,7 @@ import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.pki.PkiFile;
 import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.shell.BuildInfo;
@@ -295,16 +296,11 @@ public final class ClusterCommands implements Subsystem {
         if (minutes == null) {
             return DEFAULT_TOKEN_VALIDITY;
         }
-        try {
-            Duration validity = Duration.ofMinutes(Long.parseLong(minutes));
-            if (validity.compareTo(Duration.ZERO) > 0 && validity.compareTo(MAX_TOKEN_VALIDITY) <= 0) {
-                return validity;
-            }
-        } catch (NumberFormatException | ArithmeticException notANumber) {
-            throw new ConsoleException("\"" + minutes + "\" is not a number of minutes", notANumber);
+        Duration validity = TimeArgument.parseDuration(minutes, "m", MAX_TOKEN_VALIDITY);
+        if (validity.toMinutes() < 1) {
+            throw new ConsoleException("a token is valid for at least a minute, not " + minutes);
         }
-        throw new ConsoleException(
-                "a token is valid for 1 to " + MAX_TOKEN_VALIDITY.toMinutes() + " minutes, not " + minutes);
+        return validity;
     }
 
     private Confirmation join(ConsoleRequest request) throws ConsoleException, IOException {

@@ -87,7 +87,7 @@ public final class DrainCommands implements Subsystem {
         if (text == null || text.isEmpty()) {
             return MAX_WAIT;
         }
-        return TimeArgument.parseDuration(text.matches("\\d{1,9}") ? text + "s" : text, MAX_WAIT);
+        return TimeArgument.parseDuration(text, "s", MAX_WAIT);
     }
 
     /** Waits until the drain has finished, and reports its progress. */

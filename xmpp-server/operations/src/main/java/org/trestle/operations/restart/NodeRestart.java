@@ -118,9 +118,7 @@ final class NodeRestart {
 
     private String time(String option, String fallback) throws ConsoleException {
         String text = Objects.requireNonNullElse(request.option(option), fallback);
-        return TimeArgument.parseDuration(text.matches("\\d{1,9}") ? text + "s" : text, MAX_OPTION_TIME)
-                        .toSeconds()
-                + "s";
+        return TimeArgument.parseDuration(text, "s", MAX_OPTION_TIME).toSeconds() + "s";
     }
 
     private void prepare(Member member, String take, String drainTime) throws ConsoleException {

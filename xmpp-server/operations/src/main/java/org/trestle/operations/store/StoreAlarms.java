@@ -85,7 +85,8 @@ public final class StoreAlarms implements AlarmTracker.Source {
                     STORE_FULL,
                     node,
                     "the store's disk has " + ByteSizeFormat.format(health.freeBytes())
-                            + " free, and the store stops growing at " + ByteSizeFormat.format(limits.reserveBytes())
+                            + " free, and the store stops growing at "
+                            + ByteSizeFormat.formatExactly(limits.reserveBytes())
                             + consequence,
                     "enlarge the disk, or shorten the retention with \"xmpp store limits --retention DAYS\""));
         } else if (limits.totalBytes() > 0 && health.usedBytes() >= WARNING_SHARE * limits.totalBytes()) {
@@ -94,7 +95,7 @@ public final class StoreAlarms implements AlarmTracker.Source {
                             STORE_FULL,
                             node,
                             "the store uses " + ByteSizeFormat.format(health.usedBytes()) + " of its limit of "
-                                    + ByteSizeFormat.format(limits.totalBytes()) + consequence,
+                                    + ByteSizeFormat.formatExactly(limits.totalBytes()) + consequence,
                             "raise the limit with \"xmpp store limits --total SIZE\", or shorten the retention with \"xmpp store limits --retention DAYS\""));
         }
         return alarms;

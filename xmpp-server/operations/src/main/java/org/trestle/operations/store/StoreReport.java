@@ -74,9 +74,17 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                             ? "unlimited"
                             : limits.retentionDays() + (limits.retentionDays() == 1 ? " day" : " days"))
             .with("retentionDays", OutputSchema.NUMBER, StoreLimits::retentionDays)
-            .with("One archive", "archive", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.archiveBytes()))
+            .with(
+                    "One archive",
+                    "archive",
+                    OutputSchema.TEXT,
+                    limits -> ByteSizeFormat.formatExactly(limits.archiveBytes()))
             .with("archiveBytes", OutputSchema.NUMBER, StoreLimits::archiveBytes)
-            .with("One profile", "profile", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.keyedBytes()))
+            .with(
+                    "One profile",
+                    "profile",
+                    OutputSchema.TEXT,
+                    limits -> ByteSizeFormat.formatExactly(limits.keyedBytes()))
             .with("profileBytes", OutputSchema.NUMBER, StoreLimits::keyedBytes)
             .with(
                     "Whole store",
@@ -84,9 +92,13 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     OutputSchema.TEXT,
                     limits -> limits.totalBytes() == 0
                             ? "limited by the disk"
-                            : ByteSizeFormat.format(limits.totalBytes()))
+                            : ByteSizeFormat.formatExactly(limits.totalBytes()))
             .with("totalBytes", OutputSchema.NUMBER, StoreLimits::totalBytes)
-            .with("Disk reserve", "reserve", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.reserveBytes()))
+            .with(
+                    "Disk reserve",
+                    "reserve",
+                    OutputSchema.TEXT,
+                    limits -> ByteSizeFormat.formatExactly(limits.reserveBytes()))
             .with("reserveBytes", OutputSchema.NUMBER, StoreLimits::reserveBytes);
 
     private String summary() {

@@ -1,6 +1,5 @@
 package org.trestle.runtime.config;
 
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigValue;
 import java.util.List;
@@ -39,7 +38,7 @@ final class CanonicalValue {
             if (AMOUNT.matcher(standard).matches()) {
                 return String.valueOf(LenientValueParser.bytes(text));
             }
-        } catch (ConfigException | IllegalArgumentException invalid) {
+        } catch (IllegalArgumentException invalid) {
             return text; // The option's reader reports the mistake.
         }
         return !standard.equals("null") && CHOICE.matcher(standard).matches() ? text.toLowerCase(Locale.ROOT) : text;

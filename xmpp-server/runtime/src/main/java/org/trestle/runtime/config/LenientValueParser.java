@@ -1,18 +1,31 @@
 package org.trestle.runtime.config;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigValueFactory;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads flags, times and sizes in any letter case and with the usual abbreviations, which the HOCON library refuses. An
- * invalid text causes an {@link IllegalArgumentException} or a {@code ConfigException}.
+ * Reads the flags, durations and sizes of options, commands and the settings file, in any letter case. An invalid text causes
+ * an {@link IllegalArgumentException}. The caller checks the range.
  */
 public final class LenientValueParser {
-    private static final Pattern QUANTITY = Pattern.compile("(.*?)[\\s\\h]*(\\p{L}*)[\\s\\h]*");
+    /** A number and its unit. It has no comma, because that may separate either thousands or decimals. */
+    private static final Pattern QUANTITY = Pattern.compile(
+            "\\h*+\\+?((?:\\d{1,20}+(?:\\.\\d{0,20}+)?+|\\.\\d{1,20}+)(?:e[-+]?\\d\\d?)?+)\\h*+([a-z]*+)\\h*+");
+
+    /** The spellings of each unit of size. The index is its power of 1024. */
+    private static final List<String> SIZE_UNITS = List.of(
+            "b?|bytes?",
+            "ki?b?|(kilo|kibi)bytes?",
+            "mi?b?|(mega|mebi)bytes?",
+            "gi?b?|(giga|gibi)bytes?",
+            "ti?b?|(tera|tebi)bytes?",
+            "pi?b?|(peta|pebi)bytes?");
 
     private LenientValueParser() {}
 
@@ -24,38 +37,54 @@ public final class LenientValueParser {
         };
     }
 
+    /** Parses one or more numbers with their units, such as {@code 5 min}, {@code 1.5h} or {@code 1h30m}. */
     public static Duration duration(String text) {
         Matcher quantity = quantity(text);
-        String unit = quantity.group(2).toLowerCase(Locale.ROOT);
-        String standard = switch (unit) {
-            case "msec", "msecs" -> "ms";
-            case "sec", "secs" -> "s";
-            case "min", "mins" -> "m";
-            case "hr", "hrs" -> "h";
-            default -> unit;
-        };
-        return parsed(quantity.group(1) + standard).getDuration("value");
+        BigDecimal nanos = BigDecimal.ZERO;
+        do {
+            if (!quantity.lookingAt()) {
+                throw new IllegalArgumentException("not a duration");
+            }
+            BigDecimal unit = BigDecimal.valueOf(timeUnit(quantity.group(2)).toNanos(1));
+            nanos = nanos.add(new BigDecimal(quantity.group(1)).multiply(unit));
+            quantity.region(quantity.end(), quantity.regionEnd());
+        } while (quantity.regionStart() < quantity.regionEnd());
+        return Duration.ofNanos(truncated(nanos));
     }
 
-    /** Parses a size in bytes. A kilobyte has 1000 bytes and a kibibyte 1024, as in HOCON. */
-    static long bytes(String text) {
+    /** Parses a size. Every unit is a power of 1024, and a number without one counts bytes. */
+    public static long bytes(String text) {
         Matcher quantity = quantity(text);
-        String unit = quantity.group(2).toLowerCase(Locale.ROOT);
-        String standard = unit.equals("kb")
-                ? "kB"
-                : unit.matches("[kmgt]i?b?") ? unit.toUpperCase(Locale.ROOT).replace('I', 'i') : unit;
-        return parsed(quantity.group(1) + standard).getBytes("value");
+        for (int power = 0; quantity.matches() && power < SIZE_UNITS.size(); power++) {
+            if (quantity.group(2).matches(SIZE_UNITS.get(power))) {
+                return truncated(new BigDecimal(quantity.group(1)).multiply(BigDecimal.valueOf(1L << (10 * power))));
+            }
+        }
+        throw new IllegalArgumentException("not a size");
     }
 
     private static Matcher quantity(String text) {
-        Matcher quantity = QUANTITY.matcher(text);
-        if (!quantity.matches()) {
-            throw new IllegalArgumentException("not a number with a unit");
-        }
-        return quantity;
+        return QUANTITY.matcher(text.strip().toLowerCase(Locale.ROOT));
     }
 
-    private static Config parsed(String text) {
-        return ConfigValueFactory.fromAnyRef(text).atKey("value");
+    private static TimeUnit timeUnit(String name) {
+        return switch (name) {
+            case "ns", "nano", "nanos", "nanosecond", "nanoseconds" -> TimeUnit.NANOSECONDS;
+            case "us", "micro", "micros", "microsecond", "microseconds" -> TimeUnit.MICROSECONDS;
+            case "ms", "msec", "msecs", "milli", "millis", "millisecond", "milliseconds" -> TimeUnit.MILLISECONDS;
+            case "s", "sec", "secs", "second", "seconds" -> TimeUnit.SECONDS;
+            case "m", "min", "mins", "minute", "minutes" -> TimeUnit.MINUTES;
+            case "h", "hr", "hrs", "hour", "hours" -> TimeUnit.HOURS;
+            case "d", "day", "days" -> TimeUnit.DAYS;
+            default -> throw new IllegalArgumentException("not a unit of time");
+        };
+    }
+
+    private static long truncated(BigDecimal value) {
+        BigInteger whole = value.toBigInteger();
+        if (whole.bitLength() >= Long.SIZE) {
+            throw new IllegalArgumentException("too large");
+        }
+        return whole.longValue();
     }
 }

@@ -209,11 +209,6 @@ public final class Options {
     public Duration duration(String name, Duration min, Duration max) throws ConfigurationException {
         String expected =
                 "a time with its unit, " + min.toMillis() + " ms to " + max.toMillis() + " ms, such as 500 ms or 2 s";
-        // Require a unit. HOCON would read a bare number as milliseconds, even if it is quoted or comes from an
-        // environment variable.
-        if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
-            throw invalid(name, value(name), expected);
-        }
         Duration duration = read(name, expected, () -> LenientValueParser.duration(config.getString(name)));
         if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
             throw invalid(name, value(name), expected);

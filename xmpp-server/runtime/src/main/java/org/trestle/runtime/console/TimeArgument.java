@@ -7,8 +7,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeParseException;
-import java.util.Locale;
+import org.trestle.runtime.config.LenientValueParser;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Parses durations and points in time in command arguments. */
@@ -17,19 +16,25 @@ public final class TimeArgument {
 
     /** Parses a duration such as {@code 90s}, {@code 10m}, {@code 2h} or {@code 7d}. */
     public static Duration parseDuration(String text, Duration max) throws ConsoleException {
+        if (text.startsWith("-")) {
+            throw new ConsoleException("\"" + text + "\" is negative; use a duration such as 90s, 10m or 2h");
+        }
+        Duration time;
         try {
-            Duration time = Duration.parse((text.matches("\\d+[dD]") ? "P" : "PT") + text.toUpperCase(Locale.ROOT));
-            if (time.isNegative()) {
-                throw new ConsoleException("\"" + text + "\" is negative; use a duration such as 90s, 10m or 2h");
-            }
-            if (time.compareTo(max) <= 0) {
-                return time;
-            }
-        } catch (DateTimeParseException notATime) {
+            time = LenientValueParser.duration(text);
+        } catch (IllegalArgumentException notATime) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a duration; use a form such as 90s, 10m or 2h", notATime);
         }
-        throw new ConsoleException("\"" + text + "\" is too long; the maximum is " + max.toHours() + "h");
+        if (time.compareTo(max) > 0) {
+            throw new ConsoleException("\"" + text + "\" is too long; the maximum is " + max.toHours() + "h");
+        }
+        return time;
+    }
+
+    /** Parses a duration of an argument for which a bare number has the given unit. */
+    public static Duration parseDuration(String text, String unit, Duration max) throws ConsoleException {
+        return parseDuration(text.matches("\\d+") ? text + unit : text, max);
     }
 
     /**
@@ -50,9 +55,8 @@ public final class TimeArgument {
                 return LocalDateTime.parse(text.replace(' ', 'T').replaceFirst("Z$", ""))
                         .toInstant(ZoneOffset.UTC);
             }
-            return now.minus(
-                    Duration.parse("PT" + text.toUpperCase(Locale.ROOT)).abs());
-        } catch (DateTimeException | ArithmeticException notATime) {
+            return now.minus(LenientValueParser.duration(text.replaceFirst("^-", "")));
+        } catch (DateTimeException | IllegalArgumentException notATime) {
             throw new ConsoleException(
                     "\"" + text
                             + "\" is not a valid time; use 2h for two hours ago, 03:12, or 2026-12-20T03:12 (in UTC)",

@@ -95,7 +95,7 @@ final class ConfigFileTest {
             assertEquals(
                     Duration.ofMinutes(5), read(name + " = " + text).duration(name, Duration.ZERO, Duration.ofDays(1)));
         }
-        for (String text : List.of("1000 kib", "1000K", "1024 KB", "1.024 mb", "1024000", "1024000 Bytes")) {
+        for (String text : List.of("1000 kib", "1000K", "1000 KB", "0.9765625 mb", "1024000", "1024000 Bytes")) {
             assertEquals(1_024_000, read(name + " = " + text).size(name, Long.MAX_VALUE), text);
         }
         assertNull(read(name + " = NULL").pathOrNull(name));
