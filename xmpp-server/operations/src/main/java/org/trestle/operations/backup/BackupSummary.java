@@ -58,14 +58,14 @@ record BackupSummary(
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
         return new BackupSummary(
-                contents, rows, domains, 0, sections, Set.of(), missing, new OlderBackupGaps(contents.version()));
+                contents, rows, domains, 0, sections, Set.of(), missing, new OlderBackupGaps(contents.version(), RollbackPreview::list));
     }
 
     static BackupSummary of(BackupReader backup) throws IOException {
         Map<String, Integer> rows = new TreeMap<>();
         List<String> domains = new ArrayList<>();
         Set<String> owners = new HashSet<>();
-        OlderBackupGaps gaps = new OlderBackupGaps(backup.contents().version());
+        OlderBackupGaps gaps = new OlderBackupGaps(backup.contents().version(), RollbackPreview::list);
         long memory = 0;
         while (!backup.table().isEmpty()) {
             String table = backup.table();

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.trestle.auth.accounts.SavedAccountRows;
 import org.trestle.cluster.api.Row;
@@ -14,23 +16,33 @@ import org.trestle.cluster.api.TablesSnapshot;
  * The protections that a backup lacks, because its release omitted a table that backups now contain. A change that begins to
  * save such a table adds the consequence here.
  */
-final class OlderBackupGaps {
-    private static final String FIRST_COMPLETE_VERSION = "1.6.0";
+public final class OlderBackupGaps {
+    /** The releases before 1.6.0. */
+    private static final Pattern INCOMPLETE_VERSIONS = Pattern.compile("(0\\.\\d+|1\\.[0-5])\\.\\d.*");
+
+    private static final String POOLS = "callbridge-pools";
+    private static final String CALL_BRIDGES = "callbridges";
+    private static final String ACCOUNTS = "users";
 
     private final String version;
     private final boolean isOlder;
+    private final Function<Set<String>, String> abbreviate;
     private final Set<String> pools = new TreeSet<>();
     private final Set<String> guests = new TreeSet<>();
 
-    /** @param version the release that wrote the backup */
-    OlderBackupGaps(String version) {
+    /**
+     * @param version the release that wrote the backup
+     * @param abbreviate lists the first few of many names
+     */
+    public OlderBackupGaps(String version, Function<Set<String>, String> abbreviate) {
         this.version = version;
-        this.isOlder = BackupVersionCheck.isNewer(FIRST_COMPLETE_VERSION, version);
+        this.isOlder = INCOMPLETE_VERSIONS.matcher(version).matches();
+        this.abbreviate = abbreviate;
     }
 
     /** Notes a row of the backup. */
-    void add(Row row) {
-        if (isOlder && row.table().equals(PoolBackup.POOLS)) {
+    public void add(Row row) {
+        if (isOlder && row.table().equals(POOLS)) {
             pools.add(row.key());
         } else if (isOlder
                 && row.table().equals(SavedAccountRows.STATUS_TABLE)
@@ -40,15 +52,15 @@ final class OlderBackupGaps {
     }
 
     /** Describes what a restored cluster lacks. */
-    List<String> describe() {
+    public List<String> describe() {
         return describe(pools, guests);
     }
 
     /** Describes what a rollback lacks. The pools and guests that still exist keep their rows. */
-    List<String> describeForRollback(TablesSnapshot now) {
+    public List<String> describeForRollback(TablesSnapshot now) {
         return describe(
-                select(pools, name -> !PoolBackup.isPool(now, name)),
-                select(guests, guest -> now.get(BackupTables.ACCOUNTS, guest) == null));
+                select(pools, name -> now.get(POOLS, name) == null || now.get(CALL_BRIDGES, name) == null),
+                select(guests, guest -> now.get(ACCOUNTS, guest) == null));
     }
 
     private static Set<String> select(Set<String> names, Predicate<String> filter) {
@@ -64,7 +76,7 @@ final class OlderBackupGaps {
                     + " copy the rooms into the storage of every instance");
         }
         if (!affectedGuests.isEmpty()) {
-            lines.add(lacks + "the calls to which its guests were admitted (" + RollbackPreview.list(affectedGuests)
+            lines.add(lacks + "the calls to which its guests were admitted (" + abbreviate.apply(affectedGuests)
                     + "), so they can reach every call bridge until they expire; delete them with \"xmpp user del\"");
         }
         return lines;
