@@ -30,7 +30,7 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
-import org.trestle.feature.cleanup.GuestRightsCleanupTask;
+import org.trestle.node.migration.GuestRightsCleanupTask;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
 import org.trestle.operations.certificates.CertificateCapability;
 import org.trestle.operations.xmpp.LoginMechanisms;

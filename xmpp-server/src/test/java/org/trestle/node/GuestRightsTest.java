@@ -27,7 +27,7 @@ import org.trestle.feature.calls.BridgeReports;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.space.MeetingSpace;
-import org.trestle.feature.cleanup.GuestRightsCleanupTask;
+import org.trestle.node.migration.GuestRightsCleanupTask;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.server.ManualTimers;
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.trestle.operations.migration.OlderBackupGaps;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;

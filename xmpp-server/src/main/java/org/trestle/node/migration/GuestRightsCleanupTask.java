@@ -1,4 +1,4 @@
-package org.trestle.feature.cleanup;
+package org.trestle.node.migration;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.security.SecureRandom;

@@ -1,4 +1,4 @@
-package org.trestle.operations.backup;
+package org.trestle.operations.migration;
 
 import java.util.ArrayList;
 import java.util.List;
