@@ -43,6 +43,7 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -119,7 +120,8 @@ final class AcmeTest {
                                 List.of(web, new TlsAlpnChallengeService(challenges)),
                                 "test",
                                 ProxyProtocol.none(),
-                                ProtocolDetectionLimits.DEFAULT))
+                                ProtocolDetectionLimits.DEFAULT,
+                                ConnectionResourceBudgets.standalone()))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
         open.add(port::close);

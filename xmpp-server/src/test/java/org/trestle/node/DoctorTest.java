@@ -91,7 +91,9 @@ final class DoctorTest {
                 status.sinceLeaderChange(),
                 status.lastLeaderChange(),
                 status.commitIndex(),
-                peers);
+                peers,
+                null,
+                null);
     }
 
     private String runDoctor(int exit) throws Exception {

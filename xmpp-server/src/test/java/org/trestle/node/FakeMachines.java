@@ -66,8 +66,8 @@ final class FakeMachines implements MachineRecovery {
                         ? peer
                         : new Peer(peer.id(), peer.name(), peer.cluster(), peer.client(), true, false, null))
                 .toList();
-        node.status =
-                new ClusterStatus(FakeMembership.SELF, true, NodeRole.NO_QUORUM, 4, null, null, null, 1234, peers);
+        node.status = new ClusterStatus(
+                FakeMembership.SELF, true, NodeRole.NO_QUORUM, 4, null, null, null, 1234, peers, null, null);
     }
 
     @Override

@@ -41,7 +41,9 @@ abstract class FakeMembership implements Membership {
                 Duration.ofMillis(1500),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 9,
-                List.of(TestClusterStatuses.peer(SELF, 1, true, Duration.ZERO)));
+                List.of(TestClusterStatuses.peer(SELF, 1, true, Duration.ZERO)),
+                null,
+                null);
         return CompletableFuture.completedFuture(null);
     }
 

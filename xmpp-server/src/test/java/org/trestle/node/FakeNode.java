@@ -416,7 +416,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     private static ConnectedPeerInfo online(String jid, ConnectedPeerInfo.Role role, String address) {
         return new ConnectedPeerInfo(
-                jid, role, address, role != ConnectedPeerInfo.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
+                jid, role, address, role != ConnectedPeerInfo.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"), null);
     }
 
     private UserLog userLog() {

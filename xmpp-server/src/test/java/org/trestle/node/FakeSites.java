@@ -104,7 +104,9 @@ final class FakeSites implements SiteRecovery {
                 Duration.ofSeconds(243),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 1234,
-                peers);
+                peers,
+                null,
+                null);
     }
 
     /** Assigns each node a standby in another site, if there is one. */

@@ -178,8 +178,8 @@ final class FakeTurn implements TurnAdminOperations {
     public List<ClusterRelayRegistry.KnownRelay> relays() {
         TurnConfig.PortRange ports = new TurnConfig.PortRange(24000, 29999);
         String name = "turn1.example.com";
-        AdvertisedRelayStatus first =
-                new AdvertisedRelayStatus(FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3);
+        AdvertisedRelayStatus first = new AdvertisedRelayStatus(
+                FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3, "", "");
         return List.of(
                 new ClusterRelayRegistry.KnownRelay(first, "xmpp1", true),
                 new ClusterRelayRegistry.KnownRelay(

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.ConsoleException;
@@ -163,12 +164,14 @@ final class NodeUnderTest implements AutoCloseable {
                         method,
                         path,
                         Map.of(),
+                        path,
                         headers,
                         form.getBytes(UTF_8),
-                        new InetSocketAddress("127.0.0.1", 1),
+                        ConnectionPeer.direct(new InetSocketAddress("127.0.0.1", 1)),
                         true,
                         "example.com",
-                        new CompletableFuture<>()))
+                        new CompletableFuture<>(),
+                        () -> {}))
                 .toCompletableFuture()
                 .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }

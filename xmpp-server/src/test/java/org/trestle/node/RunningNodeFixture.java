@@ -26,6 +26,7 @@ import org.trestle.admin.web.login.TestAdminAccounts;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.runtime.shell.Terminal;
@@ -131,12 +132,14 @@ abstract class RunningNodeFixture {
                         method,
                         path,
                         Map.of(),
+                        path,
                         all,
                         body.getBytes(StandardCharsets.UTF_8),
-                        client,
+                        ConnectionPeer.direct(client),
                         true,
                         "example.com",
-                        new CompletableFuture<>()))
+                        new CompletableFuture<>(),
+                        () -> {}))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
     }

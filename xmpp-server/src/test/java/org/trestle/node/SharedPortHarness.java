@@ -35,6 +35,7 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.net.SniKeyManager;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -188,7 +189,8 @@ abstract class SharedPortHarness {
                                 services,
                                 "the port",
                                 new ProxyProtocol("the option", proxies, address -> false),
-                                limits))
+                                limits,
+                                ConnectionResourceBudgets.standalone()))
                 .toCompletableFuture()
                 .get(SECONDS, TimeUnit.SECONDS);
     }

@@ -33,7 +33,9 @@ final class TestClusterStatuses {
                 Duration.ofSeconds(243),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 7,
-                List.of(self));
+                List.of(self),
+                null,
+                null);
     }
 
     /** Makes three nodes up and gives them these site labels. The second node leads. */
@@ -66,7 +68,9 @@ final class TestClusterStatuses {
                 null,
                 null,
                 before.commitIndex(),
-                peers);
+                peers,
+                null,
+                null);
     }
 
     static ClusterStatus removed() {
@@ -81,7 +85,8 @@ final class TestClusterStatuses {
                 before.lastLeaderChange(),
                 before.commitIndex(),
                 before.peers(),
-                "this node was removed from its cluster");
+                "this node was removed from its cluster",
+                null);
     }
 
     static ClusterStatus full() {
@@ -157,7 +162,7 @@ final class TestClusterStatuses {
                                     "raft-apply"));
         }
         NodeRole role = out.equals(FakeNode.SELF) ? NodeRole.NO_QUORUM : NodeRole.FOLLOWER;
-        return new ClusterStatus(FakeNode.SELF, true, role, 4, FakeNode.THIRD, null, null, 1234, peers);
+        return new ClusterStatus(FakeNode.SELF, true, role, 4, FakeNode.THIRD, null, null, 1234, peers, null, null);
     }
 
     static ClusterStatus allUp(NodeId leader) {
@@ -174,7 +179,9 @@ final class TestClusterStatuses {
                 List.of(
                         peer(FakeNode.SELF, 1, true, Duration.ZERO),
                         peer(FakeNode.SECOND, 2, true, Duration.ofMillis(20)),
-                        peer(FakeNode.THIRD, 3, true, Duration.ofMillis(20))));
+                        peer(FakeNode.THIRD, 3, true, Duration.ofMillis(20))),
+                null,
+                null);
     }
 
     static ClusterStatus three(NodeRole role, NodeId leader, boolean others) {
@@ -190,7 +197,9 @@ final class TestClusterStatuses {
                 List.of(
                         peer(FakeNode.SELF, 1, true, Duration.ZERO),
                         peer(FakeNode.SECOND, 2, others, Duration.ofMillis(others ? 20 : 7_400)),
-                        peer(FakeNode.THIRD, 3, false, Duration.ofSeconds(93))));
+                        peer(FakeNode.THIRD, 3, false, Duration.ofSeconds(93))),
+                null,
+                null);
     }
 
     static ClusterStatus.Peer peer(NodeId id, int number, boolean up, Duration lastContact) {

@@ -214,46 +214,6 @@ public record ClusterStatus(
         return fork != null && fork.other().nodes().containsKey(member.id());
     }
 
-    /** Creates a status that has no message to the operator about this node's membership. */
-    public ClusterStatus(
-            NodeId self,
-            boolean clustered,
-            NodeRole role,
-            long term,
-            @Nullable NodeId leader,
-            @Nullable Duration sinceLeaderChange,
-            @Nullable Instant lastLeaderChange,
-            long commitIndex,
-            List<Peer> peers) {
-        this(self, clustered, role, term, leader, sinceLeaderChange, lastLeaderChange, commitIndex, peers, null, null);
-    }
-
-    /** Creates a status without memory usage. */
-    public ClusterStatus(
-            NodeId self,
-            boolean clustered,
-            NodeRole role,
-            long term,
-            @Nullable NodeId leader,
-            @Nullable Duration sinceLeaderChange,
-            @Nullable Instant lastLeaderChange,
-            long commitIndex,
-            List<Peer> peers,
-            @Nullable String notice) {
-        this(
-                self,
-                clustered,
-                role,
-                term,
-                leader,
-                sinceLeaderChange,
-                lastLeaderChange,
-                commitIndex,
-                peers,
-                notice,
-                null);
-    }
-
     /** Returns whether the disk of this node makes no progress. */
     public boolean diskStalled() {
         return peers.stream().anyMatch(peer -> peer.id().equals(self) && peer.diskStalled());

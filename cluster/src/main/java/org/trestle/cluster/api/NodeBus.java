@@ -46,13 +46,7 @@ public interface NodeBus {
      * @param acknowledged whether the destination had acknowledged the frame. The destination was lost shortly
      *     afterwards, possibly before it delivered the frame
      */
-    record ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position, boolean acknowledged) {
-
-        /** Creates a {@code ReturnedFrame} for a frame that the destination never acknowledged. */
-        public ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position) {
-            this(node, frame, at, position, false);
-        }
-    }
+    record ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position, boolean acknowledged) {}
 
     /**
      * Sends {@code frame} to {@code node} and takes ownership of its reference. Must be called on an event loop. All

@@ -59,16 +59,7 @@ public final class AtomixLogFactory implements ReplicatedLogFactory {
             Duration session,
             ProcessHalter halt,
             @Nullable LongSupplier usableSpace,
-            Supplier<LogDisk> disks) {
-        Options(
-                int segmentBytes,
-                int entryBytes,
-                Duration session,
-                ProcessHalter halt,
-                @Nullable LongSupplier usableSpace) {
-            this(segmentBytes, entryBytes, session, halt, usableSpace, () -> new SystemLogDisk(nanos -> {}));
-        }
-    }
+            Supplier<LogDisk> disks) {}
 
     @Override
     public CompletionStage<ReplicatedLog> open(

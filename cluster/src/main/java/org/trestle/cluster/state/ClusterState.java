@@ -61,10 +61,6 @@ public final class ClusterState implements StateMachine {
     private volatile long appliedIndex;
     private volatile long visibleIndex;
 
-    public ClusterState() {
-        this(Long.MAX_VALUE);
-    }
-
     /** @param heap the maximum heap of this process in bytes, used to reject an oversized state with a clear message */
     public ClusterState(long heap) {
         this.heap = heap;
@@ -305,11 +301,6 @@ public final class ClusterState implements StateMachine {
     /** Returns an object that is replaced whenever a row about the members changes, such as a placement. */
     public Object memberRowsVersion() {
         return tables.table(ClusterRow.TABLE);
-    }
-
-    /** Like {@link #memberRowsChange(NodeId, long, Placement)}, for a member without a site label. */
-    public @Nullable Change memberRowsChange(NodeId member, long bytes) {
-        return memberRowsChange(member, bytes, Placement.NONE);
     }
 
     /**

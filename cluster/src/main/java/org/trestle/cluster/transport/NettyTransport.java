@@ -56,16 +56,6 @@ public final class NettyTransport implements PeerTransport {
 
     private boolean closed;
 
-    /** Creates a transport without a control plane: all links run on {@code group}. */
-    public NettyTransport(
-            TransportIdentity identity,
-            EventLoopGroup group,
-            Timers timers,
-            TransportLimits limits,
-            MeterRegistry meters) {
-        this(identity, group, null, timers, limits, meters);
-    }
-
     /** Creates a transport. {@code group} and {@code threads} belong to the caller and must outlive the transport. */
     public NettyTransport(
             TransportIdentity identity,

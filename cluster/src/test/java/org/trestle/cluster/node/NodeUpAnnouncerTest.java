@@ -14,6 +14,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.sim.LocalNode;
 import org.trestle.cluster.state.MemberRecord;
 
@@ -118,7 +119,7 @@ final class NodeUpAnnouncerTest {
         return new NodeUpAnnouncer(
                 node.nodes(),
                 node.tables(),
-                () -> node.state().memberRowsChange(LocalNode.SELF, 1 << 30),
+                () -> node.state().memberRowsChange(LocalNode.SELF, 1 << 30, Placement.NONE),
                 node.state(),
                 () -> node.state().members().get(0));
     }

@@ -91,7 +91,7 @@ public final class SimulatedMember implements Cluster {
     }
 
     private final Environment environment;
-    private final ClusterState state = new ClusterState();
+    private final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private final DelegatingRpc rpc = new DelegatingRpc();
     private final ClusterListeners listeners = new ClusterListeners();
     private final NodeAvailabilityTracker serving;
@@ -303,7 +303,17 @@ public final class SimulatedMember implements Cluster {
         LogStatus status = log.status();
         NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
         return new ClusterStatus(
-                self(), true, role, status.term(), status.leader(), null, null, status.commitIndex(), peers());
+                self(),
+                true,
+                role,
+                status.term(),
+                status.leader(),
+                null,
+                null,
+                status.commitIndex(),
+                peers(),
+                null,
+                null);
     }
 
     @Override

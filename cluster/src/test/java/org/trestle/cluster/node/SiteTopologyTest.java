@@ -28,7 +28,7 @@ final class SiteTopologyTest {
     private static final NodeId WEST = new NodeId("0000000000000003");
     private static final NodeId WITNESS = new NodeId("0000000000000004");
 
-    private final ClusterState state = new ClusterState();
+    private final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private final LocalLog log = new LocalLog(EAST_1, state);
     private final StateMachineTables tables =
             new StateMachineTables(state, () -> log, index -> CompletableFuture.completedFuture(null));

@@ -36,8 +36,8 @@ final class AtomixGuardsTest {
     Path directory = Path.of("unset");
 
     private static ReplicatedLogFactory engine() {
-        return new AtomixLogFactory(
-                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
+        return new AtomixLogFactory(new AtomixLogFactory.Options(
+                1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null, () -> new SystemLogDisk(nanos -> {})));
     }
 
     private LogCluster nodes(int kept) {

@@ -32,7 +32,8 @@ final class AtomixLogFactoryTest extends EngineConformance {
                 why -> {
                     throw new AssertionError("halted: " + why);
                 },
-                null));
+                null,
+                () -> new SystemLogDisk(nanos -> {})));
     }
 
     @Override

@@ -40,8 +40,8 @@ final class AtomixLogGuardsTest {
     Path directory = Path.of("unset");
 
     private static ReplicatedLogFactory engine() {
-        return new AtomixLogFactory(
-                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
+        return new AtomixLogFactory(new AtomixLogFactory.Options(
+                1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null, () -> new SystemLogDisk(nanos -> {})));
     }
 
     private LogCluster nodes(int kept) {
@@ -51,8 +51,8 @@ final class AtomixLogGuardsTest {
 
     @Test
     void aCommandWhoseSessionWasLostTakesEffectOnce() {
-        AtomixLogFactory.Options options =
-                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null);
+        AtomixLogFactory.Options options = new AtomixLogFactory.Options(
+                1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null, () -> new SystemLogDisk(nanos -> {}));
         try (LogCluster nodes = new LogCluster(
                         directory, () -> new AtomixLogFactory(options), RecordingMachine::new, LogCluster.TUNING)
                 .form(3)) {
@@ -154,8 +154,8 @@ final class AtomixLogGuardsTest {
     @Test
     void manyCommandsNeedBoundedMemoryAndDisk() throws IOException {
         int total = Boolean.getBoolean("trestle.long") ? 1_000_000 : 200_000;
-        AtomixLogFactory.Options options =
-                new AtomixLogFactory.Options(8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null);
+        AtomixLogFactory.Options options = new AtomixLogFactory.Options(
+                8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null, () -> new SystemLogDisk(nanos -> {}));
         try (LogCluster nodes = new LogCluster(
                         directory,
                         () -> new AtomixLogFactory(options),
@@ -315,7 +315,7 @@ final class AtomixLogGuardsTest {
             List<String> halts = new ArrayList<>();
             AppliedIndex applied = new AppliedIndex();
             DeduplicatingStateMachine replica =
-                    new DeduplicatingStateMachine(new ClusterState(), applied, halts::add, () -> {});
+                    new DeduplicatingStateMachine(new ClusterState(Long.MAX_VALUE), applied, halts::add, () -> {});
 
             assertThrows(LaterReleaseException.class, () -> replica.apply(10, entry));
 
@@ -326,8 +326,8 @@ final class AtomixLogGuardsTest {
 
     @Test
     void anIdleLogIsCompactedBeforeItsSegmentIsFull() {
-        AtomixLogFactory.Options lively =
-                new AtomixLogFactory.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
+        AtomixLogFactory.Options lively = new AtomixLogFactory.Options(
+                8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null, () -> new SystemLogDisk(nanos -> {}));
         try (LogCluster nodes = new LogCluster(
                         directory, () -> new AtomixLogFactory(lively), RecordingMachine::new, LogCluster.TUNING)
                 .form(3)) {

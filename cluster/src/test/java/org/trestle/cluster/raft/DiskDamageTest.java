@@ -36,8 +36,13 @@ final class DiskDamageTest {
     private Node node = nodes.add();
 
     private ReplicatedLogFactory engine() {
-        return new AtomixLogFactory(
-                new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, space::get));
+        return new AtomixLogFactory(new AtomixLogFactory.Options(
+                1 << 20,
+                600 << 10,
+                Duration.ofSeconds(30),
+                halts::add,
+                space::get,
+                () -> new SystemLogDisk(nanos -> {})));
     }
 
     @BeforeEach

@@ -25,8 +25,8 @@ import org.trestle.cluster.log.RecordingMachine;
 /** Each buffer of Atomix's segment writers and readers has twice the maximum size of an entry. */
 final class SegmentBuffersTest {
     private static final int COMMANDS = 4000;
-    private static final AtomixLogFactory.Options OPTIONS =
-            new AtomixLogFactory.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null);
+    private static final AtomixLogFactory.Options OPTIONS = new AtomixLogFactory.Options(
+            1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null, () -> new SystemLogDisk(nanos -> {}));
 
     @TempDir
     Path directory;

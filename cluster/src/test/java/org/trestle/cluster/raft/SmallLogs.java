@@ -15,6 +15,7 @@ public final class SmallLogs {
                 why -> {
                     throw new AssertionError("the node halted: " + why);
                 },
-                null));
+                null,
+                () -> new SystemLogDisk(nanos -> {})));
     }
 }

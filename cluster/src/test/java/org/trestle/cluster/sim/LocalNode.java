@@ -17,7 +17,7 @@ import org.trestle.cluster.state.StateMachineTables;
 public final class LocalNode {
     public static final NodeId SELF = new NodeId("00000000000000a1");
 
-    private final ClusterState state = new ClusterState();
+    private final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private final LocalLog log = new LocalLog(SELF, state);
     private final ApplyBarrier alone = index -> CompletableFuture.completedFuture(null);
     private final StateMachineTables tables =

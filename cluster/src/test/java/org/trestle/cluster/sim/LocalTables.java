@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
@@ -48,7 +49,7 @@ public final class LocalTables implements Tables {
 
     /** Raises the cluster to the feature level of this release. */
     public void upgrade() {
-        Change level = node.state().memberRowsChange(LocalNode.SELF, 1 << 30);
+        Change level = node.state().memberRowsChange(LocalNode.SELF, 1 << 30, Placement.NONE);
         if (level != null) {
             tables.commit(level);
         }

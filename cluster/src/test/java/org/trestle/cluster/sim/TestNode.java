@@ -20,7 +20,7 @@ public final class TestNode {
     private final MemberRecord record;
     private final SimProcess process;
     private final PeerTransport transport;
-    private final ClusterState state = new ClusterState();
+    private final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private final StateMachineTables tables;
     private final StateMachineSessionDirectory directory;
     private final MemberCommandSubmitter nodes;

@@ -98,7 +98,7 @@ final class CommandCodecTest {
 
     @Test
     void anUnknownVersionOrKindIsNotSkipped() {
-        ClusterState state = new ClusterState();
+        ClusterState state = new ClusterState(Long.MAX_VALUE);
         byte[] encoded = CommandCodec.encode(new Command.NodeGone(A));
         encoded[0] = 2;
         assertThrows(LaterReleaseException.class, () -> state.apply(1, encoded));
@@ -126,12 +126,12 @@ final class CommandCodecTest {
     }
 
     private static void survives(byte[] command) {
-        ClusterState state = new ClusterState();
+        ClusterState state = new ClusterState(Long.MAX_VALUE);
         try {
             assertEquals(1, StateMachineResult.decode(state.apply(1, command)).index());
             assertEquals(1, state.appliedIndex());
         } catch (LaterReleaseException unknown) {
-            assertEquals(new ClusterState().digest(), state.digest());
+            assertEquals(new ClusterState(Long.MAX_VALUE).digest(), state.digest());
             assertEquals(0, state.appliedIndex());
         }
     }
@@ -187,7 +187,7 @@ final class CommandCodecTest {
     }
 
     private static void assertRejected(byte[] command) {
-        ClusterState state = new ClusterState();
+        ClusterState state = new ClusterState(Long.MAX_VALUE);
         String before = state.digest();
         StateMachineResult reply = StateMachineResult.decode(state.apply(7, command));
         assertEquals(Status.REJECTED, reply.status());

@@ -29,7 +29,7 @@ import org.trestle.cluster.sim.LocalLog;
 final class FacadesTest {
     private static final byte[] NONE = new byte[0];
 
-    private final ClusterState state = new ClusterState();
+    private final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private final LocalLog log = new LocalLog(A, state);
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
     private final StateMachineTables tables = new StateMachineTables(state, () -> log, this::everywhere);

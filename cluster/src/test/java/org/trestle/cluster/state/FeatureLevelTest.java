@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.StateMachineResult.Status;
@@ -84,7 +85,7 @@ final class FeatureLevelTest {
         machine.up(TestMachine.C, 3);
 
         assertEquals(FeatureLevel.CURRENT, machine.state.level());
-        ClusterState restored = new ClusterState();
+        ClusterState restored = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(restored, 100, TestMachine.snapshot(machine.state));
         assertEquals(FeatureLevel.CURRENT, restored.level());
     }
@@ -101,7 +102,8 @@ final class FeatureLevelTest {
     void thisReleaseReplacesTheLevelThatALaterOneHasRecordedForAMember() {
         recordLevel(A, FeatureLevel.CURRENT + 1);
         recordLevel(B, FeatureLevel.CURRENT);
-        machine.apply(new Command.Write(Objects.requireNonNull(machine.state.memberRowsChange(A, 50 << 20))));
+        machine.apply(
+                new Command.Write(Objects.requireNonNull(machine.state.memberRowsChange(A, 50 << 20, Placement.NONE))));
         assertEquals(FeatureLevel.CURRENT, machine.state.levelOf(A));
     }
 
@@ -120,9 +122,9 @@ final class FeatureLevelTest {
                         TestMachine.utf8(Integer.toString(FeatureLevel.CURRENT + 1)))
                 .build()));
         byte[] snapshot = TestMachine.snapshot(machine.state);
-        ClusterState older = new ClusterState();
+        ClusterState older = new ClusterState(Long.MAX_VALUE);
 
         assertThrows(LaterReleaseException.class, () -> TestMachine.restore(older, 100, snapshot));
-        assertEquals(new ClusterState().digest(), older.digest());
+        assertEquals(new ClusterState(Long.MAX_VALUE).digest(), older.digest());
     }
 }

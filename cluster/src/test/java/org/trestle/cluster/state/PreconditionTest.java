@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Precondition;
 import org.trestle.cluster.api.ReadSet;
 import org.trestle.cluster.api.RowFilter;
@@ -26,7 +27,7 @@ final class PreconditionTest {
     private final Tables tables = node.tables();
 
     private void upgrade() {
-        commit(node.state().memberRowsChange(LocalNode.SELF, 1 << 30));
+        commit(node.state().memberRowsChange(LocalNode.SELF, 1 << 30, Placement.NONE));
     }
 
     private boolean commit(Change change) {

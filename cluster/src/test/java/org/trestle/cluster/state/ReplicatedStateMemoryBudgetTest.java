@@ -16,6 +16,7 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.StateBudgets;
 import org.trestle.cluster.state.StateMachineResult.Status;
 
@@ -28,7 +29,7 @@ final class ReplicatedStateMemoryBudgetTest {
     private final TestMachine machine = TestMachine.withTwoNodes();
 
     private void recordLimit(NodeId node, long bytes) {
-        Change change = machine.state.memberRowsChange(node, bytes);
+        Change change = machine.state.memberRowsChange(node, bytes, Placement.NONE);
         assertEquals(Status.APPLIED, machine.status(new Command.Write(java.util.Objects.requireNonNull(change))));
     }
 
@@ -157,7 +158,7 @@ final class ReplicatedStateMemoryBudgetTest {
 
         assertEquals(52, fill("rooms", "room%s"), "a tenth of the budget, as the older member decides");
         assertEquals(Status.FULL, put("callbridges", "cb1", BIG).status());
-        ClusterState restored = new ClusterState();
+        ClusterState restored = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(restored, 1_000, TestMachine.snapshot(machine.state));
         assertEquals(machine.state.use(), restored.use());
 
@@ -207,7 +208,7 @@ final class ReplicatedStateMemoryBudgetTest {
         recordLimit(B, 20 << 20);
         fill(MESSAGES, "u%s/1");
         machine.bind(A, "phone", "s1");
-        ClusterState other = new ClusterState();
+        ClusterState other = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(other, 1_000, TestMachine.snapshot(machine.state));
         assertEquals(machine.state.use(), other.use());
     }

@@ -37,7 +37,7 @@ final class SnapshotTest {
     void equalStatesGiveEqualBytes() throws IOException {
         TestMachine one = full();
         byte[] snapshot = TestMachine.snapshot(one.state);
-        ClusterState other = new ClusterState();
+        ClusterState other = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(other, 10, snapshot);
         assertArrayEquals(snapshot, TestMachine.snapshot(other));
         assertEquals(one.state.digest(), other.digest());
@@ -46,14 +46,14 @@ final class SnapshotTest {
         one.put("alice", "2");
         assertNotEquals(one.state.digest(), other.digest());
         other.reset();
-        assertEquals(new ClusterState().digest(), other.digest());
+        assertEquals(new ClusterState(Long.MAX_VALUE).digest(), other.digest());
         assertEquals(0, other.appliedIndex());
     }
 
     @Test
     void aRestoredStateBehavesLikeTheOriginal() throws IOException {
         TestMachine one = full();
-        ClusterState other = new ClusterState();
+        ClusterState other = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(other, 10, TestMachine.snapshot(one.state));
         List<Command> more = List.of(
                 new Command.Unbind("alice@x", "phone", "s1"),
@@ -170,7 +170,7 @@ final class SnapshotTest {
         byte[] snapshot = TestMachine.snapshot(full().state);
         Property.forAll(1, 5_000, random -> damaged(snapshot, random), bytes -> {
             try {
-                TestMachine.restore(new ClusterState(), 1, bytes);
+                TestMachine.restore(new ClusterState(Long.MAX_VALUE), 1, bytes);
             } catch (IOException asItShould) {
                 assertNotEquals(null, asItShould);
             }

@@ -166,7 +166,7 @@ final class StandbyTakeoverTest {
         move(C, "s1");
         byte[] moved = TestMachine.snapshot(machine.state);
 
-        ClusterState behind = new ClusterState();
+        ClusterState behind = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(behind, 8, before);
         EventRecorder seen = EventRecorder.of(behind);
         TestMachine.restore(behind, 10, waiting);
@@ -196,7 +196,7 @@ final class StandbyTakeoverTest {
 
     @Test
     void aStandbyInTheSameSiteStaysOnRecordUntilOneInAnotherSiteIsConfirmed() {
-        ClusterState state = new ClusterState();
+        ClusterState state = new ClusterState(Long.MAX_VALUE);
         LocalLog log = new LocalLog(A, state);
         StateMachineTables tables = new StateMachineTables(state, () -> log, index -> null);
         StandbySelector standbys = new StandbySelector(state, tables, () -> A);
@@ -229,7 +229,7 @@ final class StandbyTakeoverTest {
         assignStandby(B, A);
         assignStandby(C, B);
         machine.apply(new Command.NodeRecovered(TestMachine.member(A, 1)));
-        ClusterState restored = new ClusterState();
+        ClusterState restored = new ClusterState(Long.MAX_VALUE);
         TestMachine.restore(restored, machine.state.appliedIndex(), TestMachine.snapshot(machine.state));
         assertTrue(restored.sessions().binding("alice@x", "phone").recovered());
         assertEquals("s1", restored.sessions().binding("alice@x", "phone").session());

@@ -16,7 +16,7 @@ final class TestMachine {
     static final NodeId B = new NodeId("00000000000000b2");
     static final NodeId C = new NodeId("00000000000000c3");
 
-    final ClusterState state = new ClusterState();
+    final ClusterState state = new ClusterState(Long.MAX_VALUE);
     private long index;
 
     /** A and B are up, in the epochs 1 and 2. */

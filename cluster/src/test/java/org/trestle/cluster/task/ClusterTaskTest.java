@@ -32,7 +32,7 @@ final class ClusterTaskTest {
             new Class<?>[] {Cluster.class},
             (proxy, method, arguments) -> method.getName().equals("serving")
                     ? serving
-                    : new ClusterStatus(SELF, true, role, 1, SELF, null, null, 0, List.of()));
+                    : new ClusterStatus(SELF, true, role, 1, SELF, null, null, 0, List.of(), null, null));
 
     private final ClusterTask task =
             new ClusterTask(cluster, timers, new BackgroundTaskHealth("test", registry), () -> pending, () -> {

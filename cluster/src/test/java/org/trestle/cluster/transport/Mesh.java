@@ -53,7 +53,7 @@ final class Mesh implements AutoCloseable {
     }
 
     NettyTransport open(TransportIdentity identity, Timers time, TransportLimits limits) throws Exception {
-        return start(new NettyTransport(identity, group, time, limits, meters()));
+        return start(new NettyTransport(identity, group, null, time, limits, meters()));
     }
 
     /** Opens a node that has a control plane, as the nodes of the distribution do. */

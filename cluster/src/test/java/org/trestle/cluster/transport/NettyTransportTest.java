@@ -215,7 +215,7 @@ final class NettyTransportTest {
                 Kind.REFUSED, failure(a.request(B, "echo", new byte[0], LONG)).kind());
 
         NettyTransport again = new NettyTransport(
-                mesh.identity(B), mesh.group, mesh.timers, TransportLimits.defaults(), mesh.meters());
+                mesh.identity(B), mesh.group, null, mesh.timers, TransportLimits.defaults(), mesh.meters());
         again.handle("echo", NettyTransportTest::echo);
         again.addresses(Map.of(A, Mesh.address(a)));
         await(again.start(address));
@@ -267,7 +267,7 @@ final class NettyTransportTest {
     void aBindFailureNamesThePortAndTheRemedy() throws Exception {
         try (ServerSocket taken = new ServerSocket(0)) {
             NettyTransport a = new NettyTransport(
-                    mesh.identity(A), mesh.group, mesh.timers, TransportLimits.defaults(), mesh.meters());
+                    mesh.identity(A), mesh.group, null, mesh.timers, TransportLimits.defaults(), mesh.meters());
             NodeAddress address = new NodeAddress("127.0.0.1", taken.getLocalPort());
             ExecutionException failed = assertThrows(ExecutionException.class, () -> await(a.start(address)));
             String message = failed.getCause().getMessage();
@@ -282,7 +282,7 @@ final class NettyTransportTest {
     void publishesLinkMetricsUntilItIsClosed() throws Exception {
         SimpleMeterRegistry meters = mesh.meters();
         TransportLimits limits = TransportLimits.defaults();
-        NettyTransport a = new NettyTransport(mesh.identity(A), mesh.group, mesh.timers, limits, meters);
+        NettyTransport a = new NettyTransport(mesh.identity(A), mesh.group, null, mesh.timers, limits, meters);
         NettyTransport b = mesh.open(B);
         b.handle("echo", NettyTransportTest::echo);
         b.addresses(Map.of(A, Mesh.address(b)));
@@ -292,7 +292,7 @@ final class NettyTransportTest {
         assertEquals(1, meters.get("cluster.transport.requests").counter().count());
         await(a.close());
         assertNull(meters.find("cluster.transport.links").gauge(), "the next transport registers its own");
-        NettyTransport next = new NettyTransport(mesh.identity(A), mesh.group, mesh.timers, limits, meters);
+        NettyTransport next = new NettyTransport(mesh.identity(A), mesh.group, null, mesh.timers, limits, meters);
         assertEquals(0, meters.get("cluster.transport.links").gauge().value());
         await(next.close());
     }

@@ -7,10 +7,4 @@ package org.trestle.auth.accounts;
  * @param admin whether it may administer the server
  * @param status whether it is disabled, and when it expires
  */
-public record Account(String jid, boolean admin, AccountStatus status) {
-
-    /** Creates an enabled account that never expires. */
-    public Account(String jid, boolean admin) {
-        this(jid, admin, AccountStatus.DEFAULT);
-    }
-}
+public record Account(String jid, boolean admin, AccountStatus status) {}

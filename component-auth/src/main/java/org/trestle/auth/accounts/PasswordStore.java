@@ -15,11 +15,6 @@ import org.trestle.auth.scram.ScramKeys;
 public record PasswordStore(Credentials users, Credentials operators, ExternalPasswordVerifier external)
         implements Credentials {
 
-    /** Creates a store without external account sources. */
-    public PasswordStore(Credentials users, Credentials operators) {
-        this(users, operators, ExternalPasswordVerifier.NONE);
-    }
-
     private Credentials of(String account) {
         return account.indexOf('@') < 0 ? operators : users;
     }

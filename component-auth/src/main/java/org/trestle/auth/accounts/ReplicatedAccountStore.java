@@ -52,11 +52,6 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final ReplacedPasswordStore replacedPasswords;
     private final AccountUpdates updates;
 
-    /** Allows accounts in any domain. {@code clock} determines when guests expire. */
-    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock) {
-        this(tables, derivation, clock, ServedDomains.ANY);
-    }
-
     /** @param domains the domains in which accounts may be added */
     public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock, ServedDomains domains) {
         this(tables, derivation, clock, domains, new DeletedAccountTombstones(tables));

@@ -54,11 +54,6 @@ public final class AnonymousLoginLimiter {
         this.all = new KeyedRateLimiter(ANONYMOUS_LOGINS, limits.perNode().rateLimit(), nanoTime);
     }
 
-    /** Counts one login. Returns false and counts nothing if a limit is exceeded. */
-    public boolean tryAcquire(@Nullable InetAddress peer) {
-        return tryAcquire(peer, null);
-    }
-
     /**
      * Counts one anonymous login, or returns false if a limit is exceeded. {@code edge} names the edge proxy through
      * which the client connected, or is null. An edge can report any client address, so all its clients together may

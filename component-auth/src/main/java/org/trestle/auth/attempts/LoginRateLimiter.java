@@ -61,11 +61,6 @@ public final class LoginRateLimiter {
         this.history = new FailureHistory(pairs.maxKeys());
     }
 
-    /** Creates a limiter with the default limits and the system clock. */
-    public static LoginRateLimiter standard() {
-        return new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime);
-    }
-
     /**
      * Starts a login attempt.
      *

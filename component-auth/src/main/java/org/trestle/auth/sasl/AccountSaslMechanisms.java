@@ -48,12 +48,7 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
             Credentials credentials,
             KeyDerivation derivation,
             ClusterKey clusterKey,
-            @Nullable FastTokenStore tokens) {
-        /** Creates the dependencies for a server that does not offer FAST tokens (XEP-0484). */
-        public Keys(Credentials credentials, KeyDerivation derivation, ClusterKey clusterKey) {
-            this(credentials, derivation, clusterKey, null);
-        }
-    }
+            @Nullable FastTokenStore tokens) {}
 
     private final Credentials credentials;
     private final @Nullable FastTokenStore tokens;
@@ -72,18 +67,6 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
      * @param logins the rate limiter
      */
     public record Anonymous(Predicate<String> domains, AnonymousLoginLimiter logins) {}
-
-    public AccountSaslMechanisms(
-            Keys keys, ClientCertificates certificates, LoginRateLimiter attempts, SecureRandom random) {
-        this(
-                keys,
-                certificates,
-                attempts,
-                random,
-                new Anonymous(
-                        domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
-    }
 
     public AccountSaslMechanisms(
             Keys keys,

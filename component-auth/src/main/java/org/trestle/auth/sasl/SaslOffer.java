@@ -17,11 +17,6 @@ public record SaslOffer(
         mechanisms = List.copyOf(mechanisms);
     }
 
-    /** Creates an offer for a peer without a certificate. */
-    public SaslOffer(String domain, SaslConnectionProperties channel, List<String> mechanisms) {
-        this(domain, channel, List.of(), mechanisms);
-    }
-
     /** The types of channel binding to announce (XEP-0440), empty for none. */
     public List<String> bindingTypes() {
         return channel.bindings().types();

@@ -25,7 +25,7 @@ final class AccountQueryTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
     private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
 
     @AfterEach
     void close() {

@@ -36,7 +36,7 @@ final class ReplicatedAccountStoreTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
 
     @AfterEach
     void close() {
@@ -61,11 +61,15 @@ final class ReplicatedAccountStoreTest {
 
     @Test
     void addsListsAndDeletes() throws Exception {
-        assertEquals(new Account("alice@trestle.test", false), got(accounts.add("Alice@trestle.test", "one", false)));
+        assertEquals(
+                new Account("alice@trestle.test", false, AccountStatus.DEFAULT),
+                got(accounts.add("Alice@trestle.test", "one", false)));
         got(accounts.add("admin@trestle.test", "password two", true));
         assertTrue(accounts.exists("alice@trestle.test"));
         assertEquals(
-                List.of(new Account("admin@trestle.test", true), new Account("alice@trestle.test", false)),
+                List.of(
+                        new Account("admin@trestle.test", true, AccountStatus.DEFAULT),
+                        new Account("alice@trestle.test", false, AccountStatus.DEFAULT)),
                 accounts.list());
         List<String> deleted = new ArrayList<>();
         accounts.onDeleted(deleted::add);
@@ -258,7 +262,8 @@ final class ReplicatedAccountStoreTest {
                 got(accounts.importAll("old@x,long after".getBytes(StandardCharsets.UTF_8), true, soFar -> true))
                         .updated());
         assertTrue(fits("old@x", "long after"));
-        assertTrue(accounts.list().stream().anyMatch(account -> account.equals(new Account("old@x", true))));
+        assertTrue(accounts.list().stream()
+                .anyMatch(account -> account.equals(new Account("old@x", true, AccountStatus.DEFAULT))));
         assertFalse(report.toString().contains("comma and"), "no password in a report");
     }
 

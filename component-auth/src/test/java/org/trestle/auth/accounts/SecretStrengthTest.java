@@ -27,7 +27,7 @@ final class SecretStrengthTest {
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
 
     @AfterEach
     void close() {

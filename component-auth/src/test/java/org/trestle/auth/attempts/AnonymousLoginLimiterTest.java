@@ -18,7 +18,7 @@ final class AnonymousLoginLimiterTest {
             () -> now);
 
     private boolean from(String address) throws UnknownHostException {
-        return logins.tryAcquire(InetAddress.getByName(address));
+        return logins.tryAcquire(InetAddress.getByName(address), null);
     }
 
     @Test
@@ -67,6 +67,6 @@ final class AnonymousLoginLimiterTest {
             assertEquals(i < 5, limiter.tryAcquire(InetAddress.getByName("10.0.0." + i), "stolen"));
         }
 
-        assertTrue(limiter.tryAcquire(InetAddress.getByName("10.0.0.1")));
+        assertTrue(limiter.tryAcquire(InetAddress.getByName("10.0.0.1"), null));
     }
 }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
@@ -202,10 +203,11 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
             }
         };
         SaslMechanisms withOlder = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(credentials, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(credentials, derivation, new ClusterKey(tables, random), null),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
-                random);
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                random,
+                NoAnonymousLogins.settings());
         for (String password : List.of("wrong", "5 m\u00b2")) {
             assertFalse(asked.isDone());
             SaslExchange plain = Objects.requireNonNull(withOlder.start("PLAIN", withOlder.offer("trestle.test", TLS)));
@@ -217,9 +219,9 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
     @Test
     void theDowngradeProtectionAndItsHintCanBeTurnedOff() throws Exception {
         SaslMechanisms unprotected = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), null),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
                 random,
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false, new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, () -> 0)),
@@ -239,9 +241,9 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
     @Test
     void anonymousLoginWorksWhereItIsAllowed() throws Exception {
         SaslMechanisms open = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), null),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
                 random,
                 new AccountSaslMechanisms.Anonymous(
                         "open.test"::equals,

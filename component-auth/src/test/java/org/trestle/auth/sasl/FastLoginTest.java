@@ -184,7 +184,8 @@ final class FastLoginTest extends MechanismsHarness {
                 new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), store),
                 ClientCertificates.NONE,
                 new LoginRateLimiter(new AttemptLimits(limit, limit, limit, 1000), System::nanoTime),
-                random);
+                random,
+                NoAnonymousLogins.settings());
     }
 
     private List<String> fastMechanisms(SaslConnectionProperties channel) {

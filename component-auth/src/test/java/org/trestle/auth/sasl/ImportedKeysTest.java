@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 
@@ -49,7 +50,8 @@ final class ImportedKeysTest extends MechanismsHarness {
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "fountain pen", TLS, null)));
         assertEquals(
                 Set.of(ScramHash.SHA_1),
-                new ReplicatedAccountStore(tables, derivation, InstantSource.system()).hashes("trestle.test", null));
+                new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY)
+                        .hashes("trestle.test", null));
         accounts.del(USER).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(all, offered(TLS));
     }

@@ -61,10 +61,11 @@ final class LoginRefusalsTest extends MechanismsHarness {
         try (KeyDerivation busy = new KeyDerivation(random, 1, 1)) {
             AttemptLimits many = new AttemptLimits(MANY, MANY, MANY, 1000);
             SaslMechanisms crowded = new AccountSaslMechanisms(
-                    new AccountSaslMechanisms.Keys(accounts, busy, new ClusterKey(tables, random)),
+                    new AccountSaslMechanisms.Keys(accounts, busy, new ClusterKey(tables, random), null),
                     ClientCertificates.NONE,
                     new LoginRateLimiter(many, System::nanoTime),
-                    random);
+                    random,
+                    NoAnonymousLogins.settings());
             Queue<SaslStep> steps = new ConcurrentLinkedQueue<>(); // which other threads fill
             for (int i = 0; i < 200; i++) {
                 SaslExchange exchange =
@@ -95,10 +96,11 @@ final class LoginRefusalsTest extends MechanismsHarness {
             }
         };
         SaslMechanisms late = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(ended, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(ended, derivation, new ClusterKey(tables, random), null),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
-                random);
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                random,
+                NoAnonymousLogins.settings());
         assertEquals("not-authorized", condition(attempt(late, name, "guest", "wrong", TLS)));
         assertEquals("credentials-expired", condition(attempt(late, name, "guest", "other", TLS)));
     }
@@ -108,10 +110,11 @@ final class LoginRefusalsTest extends MechanismsHarness {
     void theRateLimitAffectsOnlyTheGuessingAddress(String name) throws Exception {
         AttemptLimits few = new AttemptLimits(MANY, new LoginFailureRateLimit(2, Duration.ofDays(1)), MANY, 1000);
         SaslMechanisms limited = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), null),
                 ClientCertificates.NONE,
                 new LoginRateLimiter(few, System::nanoTime),
-                random);
+                random,
+                NoAnonymousLogins.settings());
         SaslConnectionProperties attacker = from("192.0.2.66");
         for (String user : List.of("alice", "nobody")) {
             for (int i = 0; i < 2; i++) {

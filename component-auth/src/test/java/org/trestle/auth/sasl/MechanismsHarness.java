@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginFailureRateLimit;
 import org.trestle.auth.attempts.LoginRateLimiter;
@@ -52,12 +53,14 @@ abstract class MechanismsHarness {
     final LocalTables tables = new LocalTables();
     final SecureRandom random = new SecureRandom();
     final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation, InstantSource.system());
+    final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
     final SaslMechanisms mechanisms = new AccountSaslMechanisms(
-            new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
+            new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), null),
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
-            random);
+            random,
+            NoAnonymousLogins.settings());
 
     @BeforeEach
     void addAccounts() throws Exception {

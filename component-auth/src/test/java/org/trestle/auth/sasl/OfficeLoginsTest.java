@@ -43,10 +43,11 @@ final class OfficeLoginsTest extends MechanismsHarness {
             tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
     private final AtomicLong nanos = new AtomicLong();
     private final SaslMechanisms node = new AccountSaslMechanisms(
-            new AccountSaslMechanisms.Keys(staff, derivation, new ClusterKey(tables, random)),
+            new AccountSaslMechanisms.Keys(staff, derivation, new ClusterKey(tables, random), null),
             ClientCertificates.NONE,
             new LoginRateLimiter(AttemptLimits.DEFAULT, nanos::get),
-            random);
+            random,
+            NoAnonymousLogins.settings());
 
     static Stream<String> all() {
         return Stream.concat(

@@ -32,10 +32,11 @@ final class SaslFuzzTest {
     private static final KeyDerivation DERIVATION = new KeyDerivation(RANDOM, 1, 100);
     private static final Credentials NOBODY = jid -> null;
     private static final SaslMechanisms MECHANISMS = new AccountSaslMechanisms(
-            new AccountSaslMechanisms.Keys(NOBODY, DERIVATION, new ClusterKey(new LocalTables(), RANDOM)),
+            new AccountSaslMechanisms.Keys(NOBODY, DERIVATION, new ClusterKey(new LocalTables(), RANDOM), null),
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
-            RANDOM);
+            RANDOM,
+            NoAnonymousLogins.settings());
     private static final SaslOffer OFFER = MECHANISMS.offer(
             "trestle.test", new SaslConnectionProperties(true, false, ChannelBindings.NONE, List.of(), null));
 

@@ -40,8 +40,10 @@ import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.store.Store;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.admission.CommitAdmission;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.route.presence.PresenceBroadcaster;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -93,7 +95,10 @@ public final class SimulatedServer {
                         () -> null,
                         () -> List.of(domain),
                         SessionLimits.DEFAULT,
-                        "simulated")
+                        ExtDiscoServiceProvider.NONE,
+                        LoginListener.NONE,
+                        "simulated",
+                        null)
                 .withFederation(new FederationSettings(
                         List.of(), new FederationTls(null, null), dialer, buffers, ProxyProtocol.none()));
         server = XmppServer.open(
@@ -127,7 +132,7 @@ public final class SimulatedServer {
     private static final class AnyPassword implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslConnectionProperties channel) {
-            return new SaslOffer(domain, channel, List.of("PLAIN"));
+            return new SaslOffer(domain, channel, List.of(), List.of("PLAIN"));
         }
 
         @Override

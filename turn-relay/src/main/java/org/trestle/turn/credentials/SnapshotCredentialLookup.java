@@ -38,10 +38,6 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
     private record UserHashIndex(CredentialSnapshot snapshot, Map<String, StaticUser> users) {}
 
     /** @param clock the wall clock in milliseconds since 1970 */
-    public SnapshotCredentialLookup(Supplier<CredentialSnapshot> snapshot, String realm, LongSupplier clock) {
-        this(snapshot, RevokedLogins.NONE, realm, clock);
-    }
-
     public SnapshotCredentialLookup(
             Supplier<CredentialSnapshot> snapshot, RevokedLogins revokedLogins, String realm, LongSupplier clock) {
         this.revokedLogins = revokedLogins;

@@ -47,11 +47,6 @@ public final class AccountQuotas implements RelayQuotas {
          * clients or a conference server may share one address.
          */
         public static final int DEFAULT_PER_ADDRESS = 5_000;
-
-        /** Creates limits with {@link #DEFAULT_PER_ADDRESS}. */
-        public Limits(int allocations, int perAccount, long bytesPerAccount, long bytes) {
-            this(allocations, perAccount, DEFAULT_PER_ADDRESS, bytesPerAccount, bytes);
-        }
     }
 
     /** The immutable usage of one account. A change replaces the record. */

@@ -59,22 +59,4 @@ public record RelaySettings(
                     + " s) must be at least 1 s and at most the maximum lifetime (" + maxLifetime + " s)");
         }
     }
-
-    public static RelaySettings of(String realm, TransportAddress publicAddress) {
-        boolean ipv4 = publicAddress.isIpv4();
-        return new RelaySettings(
-                realm,
-                ipv4 ? publicAddress : null,
-                ipv4 ? null : publicAddress,
-                600,
-                3600,
-                600,
-                128,
-                128,
-                64,
-                0,
-                true,
-                true,
-                1000);
-    }
 }

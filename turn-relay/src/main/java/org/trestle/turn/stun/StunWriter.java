@@ -33,11 +33,6 @@ public final class StunWriter {
         return this;
     }
 
-    public StunWriter flag(int type) {
-        bytes.writeShort(type).writeShort(0);
-        return this;
-    }
-
     public StunWriter number(int type, int value) {
         bytes.writeShort(type).writeShort(4).writeInt(value);
         return this;

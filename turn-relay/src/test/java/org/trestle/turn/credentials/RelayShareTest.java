@@ -22,8 +22,10 @@ final class RelayShareTest {
     private static final CredentialSnapshot KEYS = new CredentialSnapshot(
             Map.of(), List.of(new TurnRestSharedSecret(1, "a shared secret for tests", Instant.EPOCH, null)), Map.of());
 
-    private final SnapshotCredentialLookup lookup = new SnapshotCredentialLookup(() -> KEYS, "trestle", () -> 0);
-    private final AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(6000, 100, 0, 0));
+    private final SnapshotCredentialLookup lookup =
+            new SnapshotCredentialLookup(() -> KEYS, RevokedLogins.NONE, "trestle", () -> 0);
+    private final AccountQuotas quotas =
+            new AccountQuotas(new AccountQuotas.Limits(6000, 100, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
 
     @Test
     void eachClassLeavesRoomForTheMoreTrustedOnes() {

@@ -26,7 +26,7 @@ final class SnapshotCredentialLookupTest {
     private CredentialSnapshot snapshot = CredentialSnapshot.EMPTY;
     private Instant now = NOW;
     private final SnapshotCredentialLookup credentials =
-            new SnapshotCredentialLookup(() -> snapshot, REALM, () -> now.toEpochMilli());
+            new SnapshotCredentialLookup(() -> snapshot, RevokedLogins.NONE, REALM, () -> now.toEpochMilli());
 
     private RelayCredentials.LookupResult ask(String username) {
         return credentials.byName(username.getBytes(StandardCharsets.UTF_8));

@@ -71,7 +71,8 @@ final class CrossLoopTest {
         try (TestRelay relay = new TestRelay(2, NetLimits.DEFAULTS, null, 56_000)) {
             TurnClient first = client(relay, links);
             first.challenge(StunMethod.ALLOCATE, CrossLoopTest::overUdp);
-            byte[] ticket = first.ask(StunMethod.ALLOCATE, w -> overUdp(w.flag(AttributeType.MOBILITY_TICKET)))
+            byte[] ticket = first.ask(
+                            StunMethod.ALLOCATE, w -> overUdp(w.value(AttributeType.MOBILITY_TICKET, new byte[0])))
                     .value(AttributeType.MOBILITY_TICKET);
             for (int i = 0; i < MOVES; i++) {
                 byte[] old = ticket;

@@ -47,9 +47,10 @@ final class TestRelay implements AutoCloseable {
         SecureRandom random = new SecureRandom();
         PortPool ports = new PortPool(firstPort, firstPort + 3_999, random);
         NonceSecret secret = new NonceSecret(random, System.nanoTime());
-        AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 0, 0));
+        AccountQuotas quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 1_000_000, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         InetAddress relayed = settings.relayIpv4() != null ? settings.relayIpv4() : settings.relayIpv6();
-        RelaySettings relay = RelaySettings.of(REALM, TransportAddress.of(relayed, 0));
+        RelaySettings relay = settings(TransportAddress.of(relayed, 0));
         server = RelayServer.start(
                         settings,
                         tls,
@@ -160,5 +161,23 @@ final class TestRelay implements AutoCloseable {
         public byte[] bytes(PasswordAlgorithm algorithm) {
             return algorithm == PasswordAlgorithm.MD5 ? md5 : sha256;
         }
+    }
+
+    private static RelaySettings settings(TransportAddress publicAddress) {
+        boolean ipv4 = publicAddress.isIpv4();
+        return new RelaySettings(
+                REALM,
+                ipv4 ? publicAddress : null,
+                ipv4 ? null : publicAddress,
+                600,
+                3600,
+                600,
+                128,
+                128,
+                64,
+                0,
+                true,
+                true,
+                1000);
     }
 }

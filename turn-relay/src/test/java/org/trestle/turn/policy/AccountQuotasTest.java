@@ -15,7 +15,8 @@ final class AccountQuotasTest {
     private static final TransportAddress CLIENT = new TransportAddress(0, TransportAddress.ipv4(0x0a000001), 1);
     private static final TransportAddress OTHER = new TransportAddress(0, TransportAddress.ipv4(0x0a000002), 1);
 
-    private final AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(3, 2, 1000, 0));
+    private final AccountQuotas quotas =
+            new AccountQuotas(new AccountQuotas.Limits(3, 2, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 1000, 0));
 
     @Test
     void exceedingTheAccountQuotaIsRefusedAndReservesNothing() {

@@ -354,7 +354,7 @@ final class AllocateTest {
                 return roomy[0];
             }
         };
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 1, 0, 0));
+        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 1, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         sim.ports = new PortPool(24000, 24000, new SeededRandom(1));
         assertTrue(sim.client().allocate().isSuccess());
         assertEquals(486, sim.client().allocate().error(), "the user's quota is checked before the relay's capacity");

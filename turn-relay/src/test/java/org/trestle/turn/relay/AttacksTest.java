@@ -237,9 +237,10 @@ final class AttacksTest {
 
     @Test
     void coturn3c5b2615_aResumableAllocationKeepsItsQuotaAndResumesOnce() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1, 0, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 1, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         SimTurnClient first = sim.client(Transport.TCP, "203.0.113.7");
-        byte[] ticket = first.allocate(w -> w.flag(AttributeType.MOBILITY_TICKET))
+        byte[] ticket = first.allocate(w -> w.value(AttributeType.MOBILITY_TICKET, new byte[0]))
                 .message()
                 .value(AttributeType.MOBILITY_TICKET);
         sim.relay().clientClosed(first.leg);
@@ -350,7 +351,7 @@ final class AttacksTest {
         ByteBuf unknown = sim.allocator.heapBuffer();
         StunWriter writer = new StunWriter().begin(unknown, StunMethod.BINDING.type(StunClass.REQUEST), 1, 1);
         for (int i = 0; i < 40; i++) {
-            writer.flag(0x0700 + i);
+            writer.value(0x0700 + i, new byte[0]);
         }
         writer.end();
         assertNotAmplified(sim.client(), unknown);
@@ -416,7 +417,8 @@ final class AttacksTest {
 
     @Test
     void quotaBypass_moreAllocationsPermissionsOrPortsThanAllowedAreRefused() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 3, 0, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 3, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         for (int i = 0; i < 3; i++) {
             assertTrue(sim.client().allocate().isSuccess());
         }

@@ -356,7 +356,9 @@ final class AuthenticationTest {
         sim.sockets.dontFragment = false;
         assertEquals(
                 420,
-                sim.client().allocate(w -> w.flag(AttributeType.DONT_FRAGMENT)).error());
+                sim.client()
+                        .allocate(w -> w.value(AttributeType.DONT_FRAGMENT, new byte[0]))
+                        .error());
     }
 
     @Test

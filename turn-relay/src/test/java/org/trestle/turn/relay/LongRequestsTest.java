@@ -118,7 +118,7 @@ final class LongRequestsTest {
     private static Consumer<StunWriter> unknown(int count) {
         return w -> {
             for (int i = 0; i < count; i++) {
-                w.flag(UNKNOWN + i);
+                w.value(UNKNOWN + i, new byte[0]);
             }
         };
     }

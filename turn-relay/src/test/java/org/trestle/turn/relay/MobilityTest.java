@@ -29,7 +29,7 @@ final class MobilityTest {
     }
 
     private static StunResponse mobile(SimTurnClient client) {
-        return client.allocate(w -> w.flag(AttributeType.MOBILITY_TICKET));
+        return client.allocate(w -> w.value(AttributeType.MOBILITY_TICKET, new byte[0]));
     }
 
     private static StunResponse resume(SimTurnClient client, byte[] ticket) {
@@ -145,7 +145,8 @@ final class MobilityTest {
      */
     @Test
     void aBrokenConnectionKeepsItsAllocationAndItsQuota() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1, 0, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 1, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         SimTurnClient home = sim.client(Transport.TLS, "203.0.113.7");
         byte[] ticket = ticket(mobile(home));
         sim.relay().clientClosed(home.leg);
@@ -180,7 +181,7 @@ final class MobilityTest {
                 loops[1],
                 StunMethod.ALLOCATE,
                 w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
-                        .flag(AttributeType.MOBILITY_TICKET)
+                        .value(AttributeType.MOBILITY_TICKET, new byte[0])
                         .value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
         byte[] token = first.message().value(AttributeType.RESERVATION_TOKEN);
         SimTurnClient second = sim.client().challengedBy(loops[0]);

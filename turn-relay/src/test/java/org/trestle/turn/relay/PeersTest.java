@@ -312,7 +312,7 @@ final class PeersTest {
         new StunWriter()
                 .begin(out, StunMethod.SEND.type(StunClass.INDICATION), 1, 2)
                 .xorAddress(AttributeType.XOR_PEER_ADDRESS, peer)
-                .flag(AttributeType.DONT_FRAGMENT)
+                .value(AttributeType.DONT_FRAGMENT, new byte[0])
                 .text(AttributeType.DATA, "whole")
                 .end();
         sim.relay().fromClient(from.leg, out);

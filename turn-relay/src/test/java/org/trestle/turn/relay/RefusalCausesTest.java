@@ -16,6 +16,7 @@ import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
+import org.trestle.turn.credentials.RevokedLogins;
 import org.trestle.turn.credentials.SnapshotCredentialLookup;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.credentials.TurnRestSharedSecret;
@@ -36,8 +37,8 @@ final class RefusalCausesTest {
 
     @BeforeEach
     void ask() {
-        sim.credentials.others =
-                new SnapshotCredentialLookup(() -> snapshot, FakeCredentials.REALM, sim.clock::epochMillis);
+        sim.credentials.others = new SnapshotCredentialLookup(
+                () -> snapshot, RevokedLogins.NONE, FakeCredentials.REALM, sim.clock::epochMillis);
     }
 
     private static CredentialSnapshot snapshot(Map<String, Revocation> revoked, TurnRestSharedSecret... keys) {
@@ -121,7 +122,7 @@ final class RefusalCausesTest {
         IssuedCredentials good = madeWith(seven);
         SimTurnClient client = sim.client().challenged().as(good.username(), good.password());
         sim.tickAfter(3600 - 1);
-        StunResponse first = client.challenged().allocate(w -> w.flag(AttributeType.MOBILITY_TICKET));
+        StunResponse first = client.challenged().allocate(w -> w.value(AttributeType.MOBILITY_TICKET, new byte[0]));
         byte[] ticket = Objects.requireNonNull(first.message().value(AttributeType.MOBILITY_TICKET));
         for (int round = 0; round < 6; round++) {
             sim.tickAfter(590);

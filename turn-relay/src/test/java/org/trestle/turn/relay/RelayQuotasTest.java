@@ -20,7 +20,8 @@ final class RelayQuotasTest {
 
     @Test
     void oneAllocationTooManyOfAUserIs486() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 2, 0, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 2, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         SimTurnClient first = sim.client();
         first.allocate();
         sim.client().allocate();
@@ -50,7 +51,8 @@ final class RelayQuotasTest {
 
     @Test
     void exceedingTheTotalAllocationLimitIs508() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 1_000_000, 0, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(2, 1_000_000, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         sim.client().allocate();
         sim.client().as("bob", "builder").allocate();
         assertEquals(508, sim.client().allocate().error());
@@ -74,7 +76,8 @@ final class RelayQuotasTest {
      */
     @Test
     void reservedPortsCountUntilUsedOrExpired() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(100, 3, 0, 0));
+        sim.quotas =
+                new AccountQuotas(new AccountQuotas.Limits(100, 3, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 0));
         byte[] reserve = {(byte) 0x80};
         SimTurnClient client = sim.client();
         StunResponse first = client.allocate(w -> w.value(AttributeType.EVEN_PORT, reserve));
@@ -101,7 +104,8 @@ final class RelayQuotasTest {
 
     @Test
     void tenThousandAllocationsLeaveNothingBehind() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 2, 1000, 1000));
+        sim.quotas =
+                new AccountQuotas(new AccountQuotas.Limits(2, 2, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 1000, 1000));
         SimTurnClient client = sim.client();
         byte[][] even = {{0}, {(byte) 0x80}};
         for (int i = 0; i < 10_000; i++) {
@@ -157,7 +161,8 @@ final class RelayQuotasTest {
 
     @Test
     void theBandwidthOfAUserIsSharedByItsAllocations() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 1000, 0));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 1_000_000, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 1000, 0));
         assertEquals(10, delivered("alice", "wonderland", "alice", "wonderland"));
         assertEquals(10, sim.dropped(DropReason.USER_BANDWIDTH));
         assertEquals(20, delivered("bob", "builder", "carol", "sings"));
@@ -165,7 +170,8 @@ final class RelayQuotasTest {
 
     @Test
     void theTotalBandwidthIsSharedByAllUsers() {
-        sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 0, 1500));
+        sim.quotas = new AccountQuotas(
+                new AccountQuotas.Limits(1_000_000, 1_000_000, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, 0, 1500));
         assertEquals(15, delivered("bob", "builder", "alice", "wonderland"));
         assertEquals(5, sim.dropped(DropReason.TOTAL_BANDWIDTH));
     }
@@ -179,7 +185,8 @@ final class RelayQuotasTest {
             limits[who] = 1000;
             each.with(old -> new RelaySettings(
                     old.realm(), old.publicIpv4(), null, 600, 3600, 600, 16, 16, 4, limits[0], true, true, 1000));
-            each.quotas = new AccountQuotas(new AccountQuotas.Limits(10, 10, limits[1], limits[2]));
+            each.quotas = new AccountQuotas(
+                    new AccountQuotas.Limits(10, 10, AccountQuotas.Limits.DEFAULT_PER_ADDRESS, limits[1], limits[2]));
             SimTurnClient client = each.client();
             int port = client.allocate().relayedPort();
             client.bind(0x4000, PEER);

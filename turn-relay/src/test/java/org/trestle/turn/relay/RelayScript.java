@@ -121,7 +121,7 @@ final class RelayScript {
                 case 0 -> writer.value(type, take(next() & 31));
                 case 1 -> writer.number(type, next() << 24 | next());
                 case 2 -> writer.xorAddress(type, peers[next() % peers.length]);
-                default -> writer.flag(type);
+                default -> writer.value(type, new byte[0]);
             }
         }
     }
@@ -154,7 +154,7 @@ final class RelayScript {
                 w.value(AttributeType.EVEN_PORT, even);
             }
             if ((options & 2) != 0) {
-                w.flag(AttributeType.MOBILITY_TICKET);
+                w.value(AttributeType.MOBILITY_TICKET, new byte[0]);
             }
             if ((options & 4) != 0) {
                 w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, 2 << 24);

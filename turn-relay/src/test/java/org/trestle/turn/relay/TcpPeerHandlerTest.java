@@ -182,7 +182,7 @@ final class TcpPeerHandlerTest {
                 client.ask(
                                 StunMethod.ALLOCATE,
                                 w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS)
-                                        .flag(AttributeType.DONT_FRAGMENT))
+                                        .value(AttributeType.DONT_FRAGMENT, new byte[0]))
                         .error());
         sim.assertEmpty();
     }

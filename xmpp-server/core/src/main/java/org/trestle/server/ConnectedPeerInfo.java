@@ -28,10 +28,6 @@ public record ConnectedPeerInfo(
         boolean secured,
         Instant since,
         @Nullable Backlog lastingBacklog) {
-    public ConnectedPeerInfo(String jid, Role role, String address, boolean secured, Instant since) {
-        this(jid, role, address, secured, since, null);
-    }
-
     /** The state of a session or connection. */
     public enum Role {
         SESSION,

@@ -164,10 +164,6 @@ final class RoutingAndSessionWiring {
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer tickTimer;
 
-    RoutingAndSessionWiring(Dependencies dependencies) {
-        this(dependencies, dependencies.cluster().bus()::loop);
-    }
-
     /** @param loops chooses the event loop of a session that this node adopts without a client connection */
     RoutingAndSessionWiring(Dependencies dependencies, Supplier<? extends EventExecutor> loops) {
         cluster = dependencies.cluster();

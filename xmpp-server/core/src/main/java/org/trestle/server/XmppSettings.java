@@ -42,32 +42,6 @@ public record XmppSettings(
         String version,
         FederationService.@Nullable Factory federation) {
 
-    /** Creates settings without external services, a login listener or federation. */
-    public XmppSettings(
-            List<InetSocketAddress> clients,
-            List<InetSocketAddress> components,
-            ClientSettings client,
-            ComponentSettings component,
-            Supplier<SslContext> clientTls,
-            Supplier<SslContext> componentTls,
-            Supplier<? extends Collection<String>> domains,
-            SessionLimits limits,
-            String version) {
-        this(
-                clients,
-                components,
-                client,
-                component,
-                clientTls,
-                componentTls,
-                domains,
-                limits,
-                ExtDiscoServiceProvider.NONE,
-                LoginListener.NONE,
-                version,
-                null);
-    }
-
     public XmppSettings {
         clients = List.copyOf(clients);
         components = List.copyOf(components);

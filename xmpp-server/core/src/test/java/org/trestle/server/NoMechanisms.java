@@ -11,7 +11,7 @@ import org.trestle.auth.sasl.SaslOffer;
 public final class NoMechanisms implements SaslMechanisms {
     @Override
     public SaslOffer offer(String domain, SaslConnectionProperties channel) {
-        return new SaslOffer(domain, channel, List.of());
+        return new SaslOffer(domain, channel, List.of(), List.of());
     }
 
     @Override

@@ -21,7 +21,9 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;
@@ -36,7 +38,7 @@ public abstract class RealServers {
     public static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslConnectionProperties channel) {
-            return new SaslOffer(domain, channel, List.of("PLAIN", "ANONYMOUS"));
+            return new SaslOffer(domain, channel, List.of(), List.of("PLAIN", "ANONYMOUS"));
         }
 
         @Override
@@ -104,7 +106,10 @@ public abstract class RealServers {
                 },
                 () -> Set.of(TestCluster.DOMAIN),
                 PATIENT,
-                "1.2.3");
+                ExtDiscoServiceProvider.NONE,
+                LoginListener.NONE,
+                "1.2.3",
+                null);
         return XmppServer.open(
                         settings,
                         TestFeatures.ofModule().create(),

@@ -46,7 +46,7 @@ public final class SharedLog {
 
     public ClusterState join(NodeId node, CommittedStoreWriteSink records) {
         synchronized (lock) {
-            ClusterState state = new ClusterState();
+            ClusterState state = new ClusterState(Long.MAX_VALUE);
             state.recordSink(records);
             states.put(node, state);
             applied.put(node, 0);

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
@@ -51,6 +52,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
@@ -137,7 +139,7 @@ public final class TestCluster implements AutoCloseable {
     /** Records the current feature level, at which sessions are replicated. A new cluster already has it. */
     public TestCluster withReplication() throws Exception {
         for (Node node : nodes) {
-            Change level = node.state.memberRowsChange(node.id, 1 << 30);
+            Change level = node.state.memberRowsChange(node.id, 1 << 30, Placement.NONE);
             if (level != null) {
                 node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             }
@@ -178,7 +180,7 @@ public final class TestCluster implements AutoCloseable {
     public Node addNode() throws Exception {
         Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
         node.tables
-                .commit(node.state.memberRowsChange(node.id, 1 << 30))
+                .commit(node.state.memberRowsChange(node.id, 1 << 30, Placement.NONE))
                 .toCompletableFuture()
                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         settle();
@@ -334,37 +336,40 @@ public final class TestCluster implements AutoCloseable {
             ClusterKey key = new ClusterKey(tables, new SecureRandom());
             key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             callBridges = new ReplicatedCallBridgeStore(tables, new SecureRandom());
-            accounts = new ReplicatedAccountStore(tables, derivation, timers::now);
+            accounts = new ReplicatedAccountStore(tables, derivation, timers::now, ServedDomains.ANY);
             // Its periodic work is not started, because tests that advance the clock count log entries.
             store = new ReplicatedStore(records, this, timers, registry);
             nodes.add(this); // The other nodes may choose this one as their standby as soon as its server exists.
-            core = new RoutingAndSessionWiring(new RoutingAndSessionWiring.Dependencies(
-                    this,
-                    store,
-                    new NoMechanisms(),
-                    accounts,
-                    callBridges,
-                    () -> Set.of(DOMAIN),
-                    limits,
-                    new FeatureContext.Product("Trestle", "test"),
-                    timers,
-                    registry,
-                    services,
-                    new LoginListener() {
-                        @Override
-                        public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
-                            refusals.add(who + " " + cause + ": " + words);
-                        }
+            core = new RoutingAndSessionWiring(
+                    new RoutingAndSessionWiring.Dependencies(
+                            this,
+                            store,
+                            new NoMechanisms(),
+                            accounts,
+                            callBridges,
+                            () -> Set.of(DOMAIN),
+                            limits,
+                            new FeatureContext.Product("Trestle", "test"),
+                            timers,
+                            registry,
+                            services,
+                            new LoginListener() {
+                                @Override
+                                public void refused(
+                                        InetSocketAddress peer, @Nullable String who, String cause, String words) {
+                                    refusals.add(who + " " + cause + ": " + words);
+                                }
 
-                        @Override
-                        public void admitted(InetSocketAddress peer, String who, boolean secured) {}
+                                @Override
+                                public void admitted(InetSocketAddress peer, String who, boolean secured) {}
 
-                        @Override
-                        public UserEventListener userEvents() {
-                            return userEvents;
-                        }
-                    },
-                    features.create()));
+                                @Override
+                                public UserEventListener userEvents() {
+                                    return userEvents;
+                                }
+                            },
+                            features.create()),
+                    bus()::loop);
         }
 
         public Peer client(String account, @Nullable String resource) throws Exception {
@@ -440,7 +445,7 @@ public final class TestCluster implements AutoCloseable {
 
         @Override
         ReturnedFrame returned(NodeId destination, ByteBuf frame) {
-            return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex());
+            return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex(), false);
         }
 
         @Override
@@ -519,7 +524,7 @@ public final class TestCluster implements AutoCloseable {
                             node.withdrawn))
                     .toList();
             return new ClusterStatus(
-                    id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);
+                    id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers, null, null);
         }
 
         @Override

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.buffer.FairReader;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRequest;
@@ -226,7 +227,11 @@ final class FairReadingTest {
                         preferred,
                         ANY_PORT,
                         new SharedPort.Settings(
-                                List.of(server), "port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
+                                List.of(server),
+                                "port",
+                                ProxyProtocol.none(),
+                                ProtocolDetectionLimits.DEFAULT,
+                                ConnectionResourceBudgets.standalone()))
                 .toCompletableFuture()
                 .get();
         try (Socket other = connect(port.address());

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -58,8 +60,11 @@ final class Sasl2Test extends WebServers {
                 new AccountSaslMechanisms.Keys(
                         accounts, derivation, new ClusterKey(node.tables, new SecureRandom()), accounts.tokens()),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
-                new SecureRandom());
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                new SecureRandom(),
+                new AccountSaslMechanisms.Anonymous(
+                        domain -> false,
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
     }
 
     @BeforeEach

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -54,7 +55,8 @@ public abstract class WebServers extends RealServers {
                                     List.of(httpServer),
                                     "the port",
                                     ProxyProtocol.none(),
-                                    ProtocolDetectionLimits.DEFAULT))
+                                    ProtocolDetectionLimits.DEFAULT,
+                                    ConnectionResourceBudgets.standalone()))
                     .toCompletableFuture()
                     .get(90, TimeUnit.SECONDS));
         }

@@ -35,9 +35,6 @@ public interface BackupSection {
      * @param includesS3 whether the backup also contains an owner's content that is in an S3 bucket
      */
     record Selection(StateOnDisk state, Predicate<String> isSaved, Predicate<String> includesS3) {
-        public Selection(TablesSnapshot tables, Predicate<String> isSaved, Predicate<String> includesS3) {
-            this(StateOnDisk.of(tables), isSaved, includesS3);
-        }
 
         public TablesSnapshot tables() {
             return state.tables();

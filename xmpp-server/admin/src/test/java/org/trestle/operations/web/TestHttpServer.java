@@ -16,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
@@ -46,7 +47,11 @@ public final class TestHttpServer implements AutoCloseable {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
+                                List.of(server),
+                                "the port",
+                                ProxyProtocol.none(),
+                                ProtocolDetectionLimits.DEFAULT,
+                                ConnectionResourceBudgets.standalone()))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
     }

@@ -21,8 +21,8 @@ import org.trestle.store.replica.StoreFixture;
 
 final class DataLossGuardTest extends StoreFixture {
 
-    private static final ConsoleRequest PLAIN = new ConsoleRequest(List.of(), Map.of(), null);
-    private static final ConsoleRequest FORCED = new ConsoleRequest(List.of(), Map.of("--force", ""), null);
+    private static final ConsoleRequest PLAIN = new ConsoleRequest(List.of(), Map.of(), null, true, null);
+    private static final ConsoleRequest FORCED = new ConsoleRequest(List.of(), Map.of("--force", ""), null, true, null);
 
     @Test
     void onlyAKnownEmptyLossPassesWithoutForce() throws Exception {

@@ -24,7 +24,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.address.IpNetwork;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.FullJid;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -114,7 +116,13 @@ final class Dialogue {
             case "component" -> component = true;
             case "plain" -> tlsRequired = false;
             case "login" -> login = true;
-            case "websocket" -> web = new HttpTransportSecurity(peer, words[1].equals("https"), "example.com:8443");
+            case "websocket" ->
+                web = new HttpTransportSecurity(
+                        ConnectionPeer.direct(peer),
+                        words[1].equals("https"),
+                        "example.com:8443",
+                        ConferenceUrlParameters.NONE,
+                        "");
             case "peer" -> peer = new InetSocketAddress(words[1], 40000);
             case "networks" -> networks = List.of(IpNetwork.of(words[1]));
             case "refuse" -> host.accepting = false;
@@ -190,7 +198,7 @@ final class Dialogue {
 
     private void outside(String what) {
         switch (what) {
-            case "bind" -> host.answerBind(stream(), FullJid.of("juliet@example.com/balcony"));
+            case "bind" -> host.answerBind(stream(), (FullJid) Jid.of("juliet@example.com/balcony"));
             case "slow-success" -> host.mechanisms.slow.complete(new SaslStep.Success(new byte[0], "juliet"));
             case "pause" -> stream().reading(false);
             case "resume" -> stream().reading(true);

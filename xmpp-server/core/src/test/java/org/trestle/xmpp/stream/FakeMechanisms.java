@@ -28,7 +28,7 @@ public final class FakeMechanisms implements SaslMechanisms {
         if (channel.secured() || channel.plainAllowed()) {
             offered.add("PLAIN");
         }
-        return new SaslOffer(domain, channel, offered);
+        return new SaslOffer(domain, channel, List.of(), offered);
     }
 
     @Override

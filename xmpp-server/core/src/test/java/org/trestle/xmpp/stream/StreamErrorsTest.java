@@ -35,6 +35,7 @@ import org.trestle.server.Wire;
 import org.trestle.server.XmppServer;
 import org.trestle.server.XmppSettings;
 import org.trestle.xmpp.component.Components;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -80,7 +81,7 @@ final class StreamErrorsTest {
     private static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslConnectionProperties channel) {
-            return new SaslOffer(domain, channel, List.of("PLAIN"));
+            return new SaslOffer(domain, channel, List.of(), List.of("PLAIN"));
         }
 
         @Override
@@ -134,7 +135,10 @@ final class StreamErrorsTest {
                 },
                 () -> Set.of(TestCluster.DOMAIN),
                 SessionLimits.DEFAULT,
-                "1.2.3");
+                ExtDiscoServiceProvider.NONE,
+                LoginListener.NONE,
+                "1.2.3",
+                null);
         return XmppServer.open(
                         settings,
                         TestFeatures.ofModule().create(),

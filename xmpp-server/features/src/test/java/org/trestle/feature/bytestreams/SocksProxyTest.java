@@ -39,6 +39,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.feature.bytestreams.SocksProxy.Login;
 import org.trestle.feature.upload.InMemoryMembers;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -72,7 +73,11 @@ final class SocksProxyTest {
                     members,
                     new SimpleMeterRegistry()));
             SharedPort.Settings settings = new SharedPort.Settings(
-                    List.of(proxies.get(i)), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT);
+                    List.of(proxies.get(i)),
+                    "the port",
+                    ProxyProtocol.none(),
+                    ProtocolDetectionLimits.DEFAULT,
+                    ConnectionResourceBudgets.standalone());
             ports.add(SharedPort.open(loops, new InetSocketAddress("127.0.0.1", 0), settings)
                     .toCompletableFuture()
                     .get(1, TimeUnit.MINUTES));

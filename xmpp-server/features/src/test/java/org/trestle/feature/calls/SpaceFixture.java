@@ -97,7 +97,7 @@ public final class SpaceFixture implements Cluster {
 
     @Override
     public ClusterStatus status() {
-        return new ClusterStatus(self(), true, NodeRole.LEADER, 1, self(), null, null, 0, peers);
+        return new ClusterStatus(self(), true, NodeRole.LEADER, 1, self(), null, null, 0, peers, null, null);
     }
 
     @Override

@@ -33,6 +33,8 @@ import org.trestle.auth.accounts.DevicePasswordStore;
 import org.trestle.auth.accounts.IdentityLink;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.fast.FastTokenStore;
@@ -82,8 +84,11 @@ final class RevocationTest extends RealServers {
                 new AccountSaslMechanisms.Keys(
                         store, derivation, new ClusterKey(node.tables, new SecureRandom()), store.tokens()),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
-                new SecureRandom());
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                new SecureRandom(),
+                new AccountSaslMechanisms.Anonymous(
+                        domain -> false,
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
     }
 
     @BeforeEach

@@ -21,6 +21,8 @@ import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.PasswordStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -77,8 +79,11 @@ public abstract class LdapFixture extends ContactServers {
                         new ClusterKey(node.tables, new SecureRandom()),
                         accounts.tokens()),
                 ClientCertificates.NONE,
-                LoginRateLimiter.standard(),
-                new SecureRandom());
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                new SecureRandom(),
+                new AccountSaslMechanisms.Anonymous(
+                        domain -> false,
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
     }
 
     private Timers serviceTimers() {

@@ -278,7 +278,7 @@ final class PersonConfirmerTest extends SignInFixture {
                 "serving",
                 true,
                 "status",
-                new ClusterStatus(self, true, NodeRole.LEADER, 1, self, null, null, 0, List.of()));
+                new ClusterStatus(self, true, NodeRole.LEADER, 1, self, null, null, 0, List.of(), null, null));
         Cluster cluster = (Cluster) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Cluster.class},

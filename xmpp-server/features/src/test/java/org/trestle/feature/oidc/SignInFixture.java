@@ -27,6 +27,7 @@ import org.trestle.admin.web.login.AdminPrincipal;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.time.Timers;
@@ -46,7 +47,8 @@ abstract class SignInFixture implements Timers {
             new LocalTables(TestTables.addTo(Capability.catalogOf(List.of(OidcCapability.DECLARATION))));
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation, this::now);
+    final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(tables, derivation, this::now, ServedDomains.ANY);
     final OidcSettingsStore settings = new OidcSettingsStore(tables);
     final GrantStore grants = new GrantStore(tables, this);
     final ProviderMonitor providers = new ProviderMonitor(settings, this);

@@ -206,7 +206,7 @@ final class ClusterRelayRegistryTest {
     @Test
     void tlsServicesUseTheRelayName() {
         done(tables.announce(new AdvertisedRelayStatus(
-                THIRD, "10.61.7.3", 3478, 5349, 443, true, TestRelays.PORTS, "", "turn3.example.com", 5)));
+                THIRD, "10.61.7.3", 3478, 5349, 443, true, TestRelays.PORTS, "", "turn3.example.com", 5, "", "")));
         relays.refresh();
         assertEquals(
                 List.of(
@@ -236,8 +236,8 @@ final class ClusterRelayRegistryTest {
     @Test
     void alternateCertificateNameComesFromItsAnnouncement() {
         PortRange ports = new PortRange(24000, 29999);
-        done(tables.announce(
-                new AdvertisedRelayStatus(THIRD, "10.61.7.3", 3478, 5349, 0, true, ports, "turn3.example.com", "", 5)));
+        done(tables.announce(new AdvertisedRelayStatus(
+                THIRD, "10.61.7.3", 3478, 5349, 0, true, ports, "turn3.example.com", "", 5, "", "")));
         relays.refresh();
         TransportAddress third = Objects.requireNonNull(relays.alternateFor(client(Transport.TLS)));
         assertEquals("10.61.7.3:5349", String.valueOf(third));
@@ -263,7 +263,7 @@ final class ClusterRelayRegistryTest {
     @Test
     void relayedPortsComeFromEachAnnouncement() {
         done(tables.announce(new AdvertisedRelayStatus(
-                THIRD, "10.61.7.3", 3478, 5349, 0, true, new PortRange(40000, 40999), "", "", 5)));
+                THIRD, "10.61.7.3", 3478, 5349, 0, true, new PortRange(40000, 40999), "", "", 5, "", "")));
         relays.refresh();
         assertEquals(
                 Set.of(
@@ -472,7 +472,7 @@ final class ClusterRelayRegistryTest {
                     .map(node -> new ClusterStatus.Peer(
                             node, node.value(), address, address, true, !down.contains(node), Duration.ZERO))
                     .toList();
-            return new ClusterStatus(SELF, true, NodeRole.FOLLOWER, 1, SECOND, null, null, 1, peers);
+            return new ClusterStatus(SELF, true, NodeRole.FOLLOWER, 1, SECOND, null, null, 1, peers, null, null);
         }
 
         @Override

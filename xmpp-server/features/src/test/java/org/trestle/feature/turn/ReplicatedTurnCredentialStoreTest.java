@@ -203,7 +203,9 @@ final class ReplicatedTurnCredentialStoreTest {
                 new PortRange(40000, 40999),
                 "turn1.example.com",
                 "turn2.example.com",
-                12);
+                12,
+                "",
+                "");
         done(tables.announce(relay));
         assertEquals(List.of(relay), elsewhere.relays());
         AdvertisedRelayStatus shared = TestRelays.relay(relay.node(), "192.0.2.1", 3478, 5349, 443, true, 12);
@@ -225,7 +227,9 @@ final class ReplicatedTurnCredentialStoreTest {
                 TestRelays.PORTS,
                 "turn1.example.com",
                 "turn2.example.com",
-                12);
+                12,
+                "",
+                "");
         byte[] now = TurnCredentialRowCodec.encode(relay);
         // The first format lacks the last two strings, each of which has a length prefix.
         byte[] then = Arrays.copyOf(now, now.length - 2 * Short.BYTES - "turn2.example.com".length());

@@ -59,7 +59,7 @@ final class TurnCredentialRowCodecTest {
         assertEquals(withDirectHost, hex(TurnCredentialRowCodec.encode(relay)));
         assertEquals(relay, TurnCredentialRowCodec.relay(row(node.value(), withDirectHost)));
         assertEquals(
-                new AdvertisedRelayStatus(node, "h", 3478, 5349, 443, true, relay.relayPorts(), "c", "t", 12),
+                new AdvertisedRelayStatus(node, "h", 3478, 5349, 443, true, relay.relayPorts(), "c", "t", 12, "", ""),
                 TurnCredentialRowCodec.relay(row(node.value(), bytes)),
                 "a row of the last release");
     }

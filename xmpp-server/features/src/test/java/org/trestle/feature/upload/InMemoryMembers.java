@@ -151,7 +151,17 @@ public final class InMemoryMembers implements Timers {
                     .findFirst()
                     .orElse(null);
             return new ClusterStatus(
-                    id, true, id.equals(leader) ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, leader, null, null, 0, peers);
+                    id,
+                    true,
+                    id.equals(leader) ? NodeRole.LEADER : NodeRole.FOLLOWER,
+                    1,
+                    leader,
+                    null,
+                    null,
+                    0,
+                    peers,
+                    null,
+                    null);
         }
 
         @Override

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
@@ -31,7 +32,8 @@ import org.trestle.store.blob.S3Location;
 
 @Tag("slow")
 final class UploadBackupTest {
-    private static final S3Location LOCATION = S3Location.of("https://s3.example.com/files", null, "key", "secret", "");
+    private static final S3Location LOCATION =
+            S3Location.of("https://s3.example.com/files", null, false, "").withKeys("key", "secret", "");
 
     private final List<BackupSection.Entry> entries = new ArrayList<>();
     private final Map<String, byte[]> files = new LinkedHashMap<>();
@@ -61,7 +63,9 @@ final class UploadBackupTest {
 
     private List<String> save(boolean includesS3) throws Exception {
         return new UploadBackup(old.node(0).service)
-                .save(new BackupSection.Selection(saved, owner -> true, owner -> includesS3), entries::add);
+                .save(
+                        new BackupSection.Selection(StateOnDisk.of(saved), owner -> true, owner -> includesS3),
+                        entries::add);
     }
 
     private void restoreTables() {

@@ -57,7 +57,7 @@ final class S3ClientTest {
         mock.createContext("/", this::answer);
         mock.start();
         String url = "http://127.0.0.1:" + mock.getAddress().getPort();
-        location = S3Location.of(url + "/files", null, "key", "secret", "");
+        location = S3Location.of(url + "/files", null, false, "").withKeys("key", "secret", "");
         file = directory.resolve("credentials");
         Files.writeString(file, "[default]\naws_access_key_id=A\naws_secret_access_key=B\naws_session_token=file\n");
         set(SdkSystemSetting.AWS_EC2_METADATA_SERVICE_ENDPOINT.property(), url);

@@ -39,7 +39,7 @@ abstract class S3Conformance extends BlobStoreConformance {
     }
 
     S3Location location(String suffix) {
-        return S3Location.of(url() + suffix, null, SeaweedFs.ACCESS_KEY, SeaweedFs.SECRET_KEY, "");
+        return S3Location.of(url() + suffix, null, false, "").withKeys(SeaweedFs.ACCESS_KEY, SeaweedFs.SECRET_KEY, "");
     }
 
     @Override

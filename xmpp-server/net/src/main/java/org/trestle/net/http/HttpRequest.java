@@ -40,33 +40,6 @@ public record HttpRequest(
         Runnable reserve) {
 
     /**
-     * Creates a request from a client that is connected without a proxy. Its {@link #reserve} callback does nothing.
-     */
-    public HttpRequest(
-            String method,
-            String path,
-            Map<String, List<String>> query,
-            HttpHeaders headers,
-            byte[] content,
-            InetSocketAddress client,
-            boolean secure,
-            String host,
-            CompletableFuture<Void> disconnected) {
-        this(
-                method,
-                path,
-                query,
-                path,
-                headers,
-                content,
-                ConnectionPeer.direct(client),
-                secure,
-                host,
-                disconnected,
-                () -> {});
-    }
-
-    /**
      * Returns the client's address, for use in rate limits and logs. Access checks must use {@link #peer} instead,
      * which also tells whether the address was reported by a proxy.
      */

@@ -44,15 +44,7 @@ public final class SharedPort {
             String option,
             ProxyProtocol proxies,
             ProtocolDetectionLimits limits,
-            ConnectionResourceBudgets buffers) {
-        public Settings(
-                List<SharedPortProtocol> services,
-                String option,
-                ProxyProtocol proxies,
-                ProtocolDetectionLimits limits) {
-            this(services, option, proxies, limits, ConnectionResourceBudgets.standalone());
-        }
-    }
+            ConnectionResourceBudgets buffers) {}
 
     /** The state that all connections of the port share. */
     record State(

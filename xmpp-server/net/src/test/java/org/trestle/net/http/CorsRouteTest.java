@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** Tests which origins may use a route from a browser. */
 final class CorsRouteTest {
@@ -59,12 +60,14 @@ final class CorsRouteTest {
                 method,
                 "/",
                 Map.of(),
+                "/",
                 headers,
                 new byte[0],
-                client,
+                ConnectionPeer.direct(client),
                 true,
                 "node1.example.com:8443",
-                new CompletableFuture<>());
+                new CompletableFuture<>(),
+                () -> {});
     }
 
     private static HttpRouteResponse answer(List<String> origins, HttpRequest request) {

@@ -27,6 +27,7 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.base.budget.RequestCostLimiter;
 import org.trestle.net.ListenerConnectionLimiter;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
@@ -61,7 +62,8 @@ final class ForwardedTest {
                             List.of(server),
                             "the port",
                             new ProxyProtocol("the option", address -> false, proxies),
-                            ProtocolDetectionLimits.DEFAULT))
+                            ProtocolDetectionLimits.DEFAULT,
+                            ConnectionResourceBudgets.standalone()))
             .toCompletableFuture()
             .join();
 

@@ -31,6 +31,7 @@ import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.ProtocolDetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -112,7 +113,11 @@ final class HttpServerTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), ProtocolDetectionLimits.DEFAULT))
+                                List.of(server),
+                                "the port",
+                                ProxyProtocol.none(),
+                                ProtocolDetectionLimits.DEFAULT,
+                                ConnectionResourceBudgets.standalone()))
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
     }

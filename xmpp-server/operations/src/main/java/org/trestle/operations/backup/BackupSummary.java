@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.trestle.operations.migration.OlderBackupGaps;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.state.StateHeapEstimator;
+import org.trestle.operations.migration.OlderBackupGaps;
 
 /**
  * A summary of the content of a backup.
@@ -59,7 +59,14 @@ record BackupSummary(
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
         return new BackupSummary(
-                contents, rows, domains, 0, sections, Set.of(), missing, new OlderBackupGaps(contents.version(), RollbackPreview::list));
+                contents,
+                rows,
+                domains,
+                0,
+                sections,
+                Set.of(),
+                missing,
+                new OlderBackupGaps(contents.version(), RollbackPreview::list));
     }
 
     static BackupSummary of(BackupReader backup) throws IOException {

@@ -61,13 +61,8 @@ final class DnsLinter {
      *
      * @param lines the records that should be published
      * @param nodes the addresses of each node
+     * @param links the hosts of this node's links, which the survey includes
      */
-    static List<DiagnosticFinding> findings(
-            SrvRepliesByResolver survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
-        return findings(survey, lines, nodes, List.of());
-    }
-
-    /** @param links the hosts of this node's links, which the survey includes */
     static List<DiagnosticFinding> findings(
             SrvRepliesByResolver survey,
             List<ZoneRecord> lines,

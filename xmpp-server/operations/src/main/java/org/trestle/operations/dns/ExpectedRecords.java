@@ -48,12 +48,7 @@ final class ExpectedRecords {
             int sharedPort,
             int webPort,
             List<String> federated,
-            int serverPort) {
-        /** Describes a cluster that does not federate. */
-        ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {
-            this(domains, nodes, componentPort, sharedPort, webPort, List.of(), 0);
-        }
-    }
+            int serverPort) {}
 
     /**
      * A node of the cluster, as it should appear in DNS.
@@ -81,10 +76,6 @@ final class ExpectedRecords {
                 boolean isRemote,
                 @Nullable String publicName) {
             this(name, host, clientPort, relay, isRemote, publicName, List.of(), Floating.NONE);
-        }
-
-        Node(String name, String host, int clientPort, @Nullable Relay relay) {
-            this(name, host, clientPort, relay, false, null);
         }
 
         Node withAddresses(List<String> ofHost, Floating moving) {

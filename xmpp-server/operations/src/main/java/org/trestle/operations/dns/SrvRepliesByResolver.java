@@ -28,10 +28,6 @@ record SrvRepliesByResolver(Map<SrvService, List<List<DnsReply>>> services, Map<
     /** The number of queries per resolver. Repeating a query reveals intermittent failures. */
     private static final int QUERIES_PER_RESOLVER = 4;
 
-    static CompletionStage<SrvRepliesByResolver> of(DnsResolver resolver, List<SrvService> wanted) {
-        return of(resolver, wanted, List.of());
-    }
-
     /** @param otherHosts the hosts to resolve besides the targets and the domains */
     static CompletionStage<SrvRepliesByResolver> of(
             DnsResolver resolver, List<SrvService> wanted, List<Name> otherHosts) {

@@ -47,7 +47,8 @@ import org.trestle.store.replica.StoreLimits;
 @Tag("slow")
 final class UploadReplicationTest {
     private static final byte[] CONTENT = content(700_000);
-    private static final S3Location LOCATION = S3Location.of("https://s3.example.com/files", null, "key", "secret", "");
+    private static final S3Location LOCATION =
+            S3Location.of("https://s3.example.com/files", null, false, "").withKeys("key", "secret", "");
 
     private UploadCluster cluster;
 
@@ -327,6 +328,8 @@ final class UploadReplicationTest {
         return new ConsoleRequest(
                 List.of(url),
                 force ? Map.of("--credentials", "file", "--force", "") : Map.of("--credentials", "file"),
+                null,
+                true,
                 null);
     }
 
@@ -381,12 +384,12 @@ final class UploadReplicationTest {
     void filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn() throws Exception {
         UploadService service = cluster.node(0).service;
         UploadCommands commands = new UploadCommands(service, new UploadDiagnostics("node", service));
-        commands.limits(new ConsoleRequest(List.of(), Map.of("--file", "1MiB"), null));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--file", "1MiB"), null, true, null));
         String path = cluster.node(0).upload("a", null, CONTENT);
         cluster.members.advance(Duration.ofDays(400));
         assertEquals(200, cluster.node(0).get(path).statusCode());
 
-        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "500"), null));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "500"), null, true, null));
         new StoreLimits(7, 1, 1, 0, 0)
                 .save(service.cluster.tables())
                 .toCompletableFuture()
@@ -394,9 +397,9 @@ final class UploadReplicationTest {
         assertEquals(200, cluster.node(0).get(path).statusCode());
         assertRefused(
                 "delete 1 uploaded file (",
-                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default"), null)));
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default"), null, true, null)));
 
-        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default", "--force", ""), null));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "default", "--force", ""), null, true, null));
         assertEquals(Duration.ofDays(7), service.settings.policy().retention());
         cluster.await("the file is deleted", () -> service.store.all().findAny().isEmpty());
     }
@@ -408,13 +411,13 @@ final class UploadReplicationTest {
         cluster.node(0).upload("a", null, CONTENT);
         cluster.members.advance(Duration.ofDays(3));
 
-        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "4"), null));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "4"), null, true, null));
         assertRefused(
                 "delete 1 uploaded file (",
-                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2"), null)));
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2"), null, true, null)));
         assertEquals(Duration.ofDays(4), service.settings.policy().retention());
 
-        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2", "--force", ""), null));
+        commands.limits(new ConsoleRequest(List.of(), Map.of("--days", "2", "--force", ""), null, true, null));
         cluster.await("the file is deleted", () -> service.store.all().findAny().isEmpty());
     }
 }

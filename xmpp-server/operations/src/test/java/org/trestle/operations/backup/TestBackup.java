@@ -10,6 +10,7 @@ import java.util.List;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -52,7 +53,7 @@ public final class TestBackup {
 
     /** Selects all data of the current tables for a backup, without the content of files in S3. */
     public static BackupSection.Selection everything(Tables tables) {
-        return new BackupSection.Selection(tables.image(), owner -> true, owner -> false);
+        return new BackupSection.Selection(StateOnDisk.of(tables.image()), owner -> true, owner -> false);
     }
 
     private TestBackup(byte[] file) {

@@ -76,7 +76,9 @@ final class MissingMemberAdviceTest {
                 null,
                 null,
                 1,
-                peers);
+                peers,
+                null,
+                null);
         String text =
                 MissingMemberAdvice.of(status, peers.get(2), ending, "start").describe(peers.get(2));
         assertTrue(text.contains(expected), text);
@@ -89,7 +91,7 @@ final class MissingMemberAdviceTest {
         ClusterStatus.Peer lost = member(3, name, DialFailure.UNREACHABLE, Duration.ofHours(1));
         List<ClusterStatus.Peer> peers = List.of(member(1, null), member(2, null), lost);
         ClusterStatus status =
-                new ClusterStatus(peers.get(0).id(), true, NodeRole.LEADER, 1, null, null, null, 1, peers);
+                new ClusterStatus(peers.get(0).id(), true, NodeRole.LEADER, 1, null, null, null, 1, peers, null, null);
         String remedy = MissingMemberAdvice.of(status, lost, null, "start").remedy();
         assertTrue(remedy.endsWith("\"xmpp cluster remove " + argument + "\""), remedy);
     }

@@ -28,7 +28,8 @@ final class StartupWaitTest {
                         new Peer(new NodeId("%016x".formatted(i)), "node" + i, address, address, true, i <= up, null))
                 .toList();
         startup.start(
-                () -> new ClusterStatus(peers.get(0).id(), true, NodeRole.JOINING, 1, null, null, null, 1, peers),
+                () -> new ClusterStatus(
+                        peers.get(0).id(), true, NodeRole.JOINING, 1, null, null, null, 1, peers, null, null),
                 timers);
     }
 

@@ -25,14 +25,16 @@ final class AddressRecordLinterTest {
                                 "xmpp" + n,
                                 "10.0.0.1" + n,
                                 5222,
-                                new Relay("10.0.0.1" + n, 3478, 5349, "fd00::1" + n, n == 1 ? relayName : ""))
+                                new Relay("10.0.0.1" + n, 3478, 5349, "fd00::1" + n, n == 1 ? relayName : ""),
+                                false,
+                                null)
                         .withAddresses(
                                 List.of("10.0.0.1" + n, "fd00::1" + n),
                                 floating
                                         ? new Floating(List.of("10.0.0.3" + n, "fd00::3" + n), List.of())
                                         : Floating.NONE))
                 .toList();
-        return new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443);
+        return new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443, List.of(), 0);
     }
 
     private static Stream<String> zone(ClusterTopology cluster) {

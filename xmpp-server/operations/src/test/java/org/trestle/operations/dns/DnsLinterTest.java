@@ -22,12 +22,14 @@ final class DnsLinterTest {
     private static final ClusterTopology SITE = new ClusterTopology(
             List.of("example.com"),
             List.of(
-                    new Node("xmpp1", "10.61.7.1", 5222, null),
-                    new Node("xmpp2", "10.61.7.2", 5222, null),
-                    new Node("xmpp3", "10.61.7.3", 5222, null)),
+                    new Node("xmpp1", "10.61.7.1", 5222, null, false, null),
+                    new Node("xmpp2", "10.61.7.2", 5222, null, false, null),
+                    new Node("xmpp3", "10.61.7.3", 5222, null, false, null)),
             5223,
             0,
-            8443);
+            8443,
+            List.of(),
+            0);
 
     private static List<DiagnosticFinding> findings(FakeZones zones) {
         return findings(SITE, zones);
@@ -35,11 +37,11 @@ final class DnsLinterTest {
 
     private static List<DiagnosticFinding> findings(ClusterTopology site, FakeZones zones) {
         DnsResolver resolver = zones.resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT);
-        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(site))
+        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(site), List.of())
                 .toCompletableFuture()
                 .join();
         Map<String, Set<InetAddress>> nodes = ClusterDnsTopologyProvider.addresses(site, resolver);
-        return DnsLinter.findings(survey, ExpectedRecords.lines(site), nodes);
+        return DnsLinter.findings(survey, ExpectedRecords.lines(site), nodes, List.of());
     }
 
     private static void only(FakeZones zones, Set<HealthCheckCategory> stops, String... parts) {
@@ -55,13 +57,14 @@ final class DnsLinterTest {
     @Test
     void aFloatingAddressReplacesOnlyTheAddressForClients() {
         List<Node> nodes = List.of(
-                new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0))
+                new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0), false, null)
                         .withAddresses(List.of(), new Floating(List.of("10.61.7.11"), List.of())),
-                new Node("b", "b.example.com", 5222, null)
+                new Node("b", "b.example.com", 5222, null, false, null)
                         .withAddresses(List.of(), new Floating(List.of("10.61.7.12"), List.of())));
         assertEquals(
                 List.of("a.example.com. 10.61.7.11", "turn-a.example.com. 10.61.7.1"),
-                ExpectedRecords.lines(new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443)).stream()
+                ExpectedRecords.lines(new ClusterTopology(List.of("example.com"), nodes, 5223, 0, 8443, List.of(), 0))
+                        .stream()
                         .filter(line -> line.type().equals("A"))
                         .map(line -> line.owner() + " " + line.data())
                         .toList());
@@ -79,7 +82,8 @@ final class DnsLinterTest {
                         "10 1 5222 b.example.com.",
                         "5 1 443 a.example.com.",
                         "15 1 443 b.example.com."),
-                ExpectedRecords.lines(new ExpectedRecords.ClusterTopology(List.of("example.com"), nodes, 5223, 443, 0))
+                ExpectedRecords.lines(new ExpectedRecords.ClusterTopology(
+                                List.of("example.com"), nodes, 5223, 443, 0, List.of(), 0))
                         .stream()
                         .filter(line -> line.owner().startsWith("_xmpps-client."))
                         .map(ExpectedRecords.ZoneRecord::data)
@@ -96,7 +100,9 @@ final class DnsLinterTest {
                         new Node("vm-2", "vm-2.internal", 5222, relay, false, "chat2.example.net")),
                 5223,
                 0,
-                8443);
+                8443,
+                List.of(),
+                0);
         assertEquals(
                 List.of(
                         "0 1 5222 chat1.example.net.",
@@ -151,7 +157,7 @@ final class DnsLinterTest {
 
     @Test
     void recordsMayNameTheSharedPortAlone() {
-        ClusterTopology site = new ClusterTopology(SITE.domains(), SITE.nodes(), 5223, 443, 8443);
+        ClusterTopology site = new ClusterTopology(SITE.domains(), SITE.nodes(), 5223, 443, 8443, List.of(), 0);
         assertEquals(
                 List.of(),
                 findings(site, new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 443 "))));

@@ -37,7 +37,13 @@ import org.xbill.DNS.Type;
 @Tag("system")
 final class RealServerTest {
     private static final ClusterTopology SITE = new ClusterTopology(
-            List.of("example.com"), List.of(new Node("xmpp1", "10.61.7.1", 5222, null)), 5223, 0, 8443);
+            List.of("example.com"),
+            List.of(new Node("xmpp1", "10.61.7.1", 5222, null, false, null)),
+            5223,
+            0,
+            8443,
+            List.of(),
+            0);
     private static final int TRIES = 600;
 
     @TempDir
@@ -123,11 +129,11 @@ final class RealServerTest {
 
     @Test
     void parsesItsResponses() {
-        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(SITE))
+        SrvRepliesByResolver survey = SrvRepliesByResolver.of(resolver, ExpectedRecords.services(SITE), List.of())
                 .toCompletableFuture()
                 .join();
         List<DiagnosticFinding> found = DnsLinter.findings(
-                survey, ExpectedRecords.lines(SITE), ClusterDnsTopologyProvider.addresses(SITE, resolver));
+                survey, ExpectedRecords.lines(SITE), ClusterDnsTopologyProvider.addresses(SITE, resolver), List.of());
         assertEquals(2, found.size(), found::toString);
         assertTrue(found.get(0).description().contains("alias.example.com) names an alias (CNAME)"), found::toString);
         assertTrue(

@@ -354,7 +354,9 @@ final class RestartSlotTest {
                         null,
                         null,
                         1,
-                        members.stream().map(Member::peer).toList());
+                        members.stream().map(Member::peer).toList(),
+                        null,
+                        null);
             default -> throw new UnsupportedOperationException(method.getName());
         });
         RestartMonitor monitor;

@@ -54,7 +54,7 @@ final class SiteDrainCheckTest {
         SiteMemberLoad east = SiteMemberLoad.of(load(true, true, 100).row());
         return new SiteDrainCheck(
                         "east",
-                        new ClusterStatus(id(0), true, NodeRole.LEADER, 1, id(0), null, null, 0, peers),
+                        new ClusterStatus(id(0), true, NodeRole.LEADER, 1, id(0), null, null, 0, peers, null, null),
                         Map.of(id(0), east, id(1), east, id(2), west, id(3), west),
                         draining,
                         services,

@@ -74,7 +74,7 @@ final class FloatingAddressMonitorTest {
                         case "level" -> level;
                         case "rpc" -> this;
                         case "status" ->
-                            new ClusterStatus(id, true, NodeRole.FOLLOWER, 1, null, null, null, 1, peers());
+                            new ClusterStatus(id, true, NodeRole.FOLLOWER, 1, null, null, null, 1, peers(), null, null);
                         default -> throw new UnsupportedOperationException(method.getName());
                     });
             monitor = new FloatingAddressMonitor(

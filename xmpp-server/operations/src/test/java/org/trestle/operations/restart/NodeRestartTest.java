@@ -36,7 +36,8 @@ final class NodeRestartTest implements RestartTarget {
     private int calls;
     private int callsAfterDrain;
     private final RecordingTerminal terminal = new RecordingTerminal();
-    private final NodeRestart restart = new NodeRestart(this, new ConsoleRequest(List.of(), options, terminal));
+    private final NodeRestart restart =
+            new NodeRestart(this, new ConsoleRequest(List.of(), options, terminal, true, null));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
@@ -49,7 +50,7 @@ final class SessionQueryTest {
     private final ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables());
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
     private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(node.tables(), derivation, InstantSource.system());
+            new ReplicatedAccountStore(node.tables(), derivation, InstantSource.system(), ServedDomains.ANY);
     private final ReplicatedCallBridgeStore callBridges =
             new ReplicatedCallBridgeStore(node.tables(), new SecureRandom());
     private final UnresponsiveNodeSessionLister entries =
@@ -66,7 +67,7 @@ final class SessionQueryTest {
     }
 
     private static ConnectedPeerInfo session(String jid) {
-        return new ConnectedPeerInfo(jid, ConnectedPeerInfo.Role.SESSION, "192.0.2.7", true, NOON);
+        return new ConnectedPeerInfo(jid, ConnectedPeerInfo.Role.SESSION, "192.0.2.7", true, NOON, null);
     }
 
     private static <T> T now(java.util.concurrent.CompletionStage<T> stage) {
@@ -158,7 +159,7 @@ final class SessionQueryTest {
     @Test
     void pagesCoverEveryConnectionOnce() {
         ConnectedPeerInfo bridge =
-                new ConnectedPeerInfo("a.example.com", ConnectedPeerInfo.Role.ACTIVE, "192.0.2.8", true, NOON);
+                new ConnectedPeerInfo("a.example.com", ConnectedPeerInfo.Role.ACTIVE, "192.0.2.8", true, NOON, null);
         sessionQuery(THERE, there, journal(1), session("d@example.com/a"), bridge, session("b@example.com/a"));
         SessionQuery query = sessionQuery(
                 HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), bridge, session("c@example.com/a"));
@@ -246,7 +247,7 @@ final class SessionQueryTest {
         public ClusterStatus status() {
             List<ClusterStatus.Peer> peers =
                     List.of(peer(HERE, "here"), peer(THERE, "there"), peer(LocalNode.SELF, "local"));
-            return new ClusterStatus(self, true, NodeRole.FOLLOWER, 1, self, null, null, 0, peers);
+            return new ClusterStatus(self, true, NodeRole.FOLLOWER, 1, self, null, null, 0, peers, null, null);
         }
 
         @Override

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.shell.ConsoleException;
@@ -53,7 +54,9 @@ final class StoreAdministrationTest extends StoreFixture {
         Queue<BackupSection.Entry> entries = new ArrayDeque<>();
         backup.save(
                 new BackupSection.Selection(
-                        cluster.node(0).cluster.tables().image(), owner -> !owner.equals(BOB.owner()), owner -> false),
+                        StateOnDisk.of(cluster.node(0).cluster.tables().image()),
+                        owner -> !owner.equals(BOB.owner()),
+                        owner -> false),
                 entries::add);
         chat("after the backup");
         String lost = records().get(2);
@@ -102,17 +105,17 @@ final class StoreAdministrationTest extends StoreFixture {
 
         assertThrows(
                 ConsoleException.class,
-                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "2"), null)));
+                () -> commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "2"), null, true, null)));
         assertEquals(
                 4,
-                commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "4"), null))
+                commands.limits(new ConsoleRequest(List.of(), Map.of("--retention", "4"), null, true, null))
                         .retentionDays());
         assertThrows(
                 ConsoleException.class,
-                () -> commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of(), null)));
+                () -> commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of(), null, true, null)));
         assertEquals(List.of("minutes"), texts(0, room));
 
-        commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of("--force", ""), null));
+        commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of("--force", ""), null, true, null));
         assertEquals(List.of(), texts(0, room));
         assertEquals(List.of("kept"), texts(0, ALICE));
     }

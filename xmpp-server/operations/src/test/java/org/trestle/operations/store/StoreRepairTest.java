@@ -18,6 +18,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
@@ -28,7 +29,7 @@ import org.trestle.store.replica.StoreLimits;
 /** The commands that rely on the copies of the store verify them first, and lose nothing when they run at once. */
 final class StoreRepairTest extends StoreFixture {
 
-    private static final ConsoleRequest PLAIN = new ConsoleRequest(List.of(), Map.of(), null);
+    private static final ConsoleRequest PLAIN = new ConsoleRequest(List.of(), Map.of(), null, true, null);
 
     private StoreRepairCommands repair(int node) {
         return new StoreRepairCommands(cluster.node(node).cluster, store(node), () -> 0);
@@ -102,8 +103,8 @@ final class StoreRepairTest extends StoreFixture {
     }
 
     private List<String> missingFromBackup(int node) throws ConsoleException, IOException {
-        BackupSection.Selection everything =
-                new BackupSection.Selection(cluster.node(node).tables.image(), owner -> true, owner -> false);
+        BackupSection.Selection everything = new BackupSection.Selection(
+                StateOnDisk.of(cluster.node(node).tables.image()), owner -> true, owner -> false);
         return new StoreBackup(cluster.node(node).cluster, store(node)).save(everything, entry -> {});
     }
 
@@ -142,7 +143,7 @@ final class StoreRepairTest extends StoreFixture {
                 List.of(
                         "this node continues with the records that it and the reachable members could read: 4 archived messages",
                         "the loss is at most 2 archived messages"),
-                rebuild(0, new ConsoleRequest(List.of(), Map.of("--accept-loss", ""), null))
+                rebuild(0, new ConsoleRequest(List.of(), Map.of("--accept-loss", ""), null, true, null))
                         .lines());
     }
 
@@ -155,8 +156,8 @@ final class StoreRepairTest extends StoreFixture {
 
         assertRefused(
                 "delete 6 archived messages and the oldest 18.5 KiB of the archives above the quota",
-                () -> commands.limits(
-                        new ConsoleRequest(List.of(), Map.of("--retention", "2", "--archive", "1K"), null)));
+                () -> commands.limits(new ConsoleRequest(
+                        List.of(), Map.of("--retention", "2", "--archive", "1K"), null, true, null)));
         assertEquals("4 archived messages", commands.storedDataOf(ALICE.owner()).describe());
     }
 

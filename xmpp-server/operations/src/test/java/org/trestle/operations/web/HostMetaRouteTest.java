@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.feature.hostmeta.HostMetaRoute;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** Checks that the links point to the requested host (XEP-0156). */
 final class HostMetaRouteTest {
@@ -22,12 +23,14 @@ final class HostMetaRouteTest {
                         "GET",
                         path,
                         Map.of(),
+                        path,
                         new DefaultHttpHeaders(),
                         new byte[0],
-                        client,
+                        ConnectionPeer.direct(client),
                         true,
                         host,
-                        new CompletableFuture<>()))
+                        new CompletableFuture<>(),
+                        () -> {}))
                 .toCompletableFuture()
                 .join();
     }

@@ -74,7 +74,8 @@ final class WebRedirectsTest {
 
     @Test
     void internalFailoverHostsAreOnlyForBrowsersThatUseOne() {
-        BrowserFailoverHosts hosts = new BrowserFailoverHosts(() -> List.of("b.example", "10.0.0.3", "c.default.svc"));
+        BrowserFailoverHosts hosts =
+                new BrowserFailoverHosts(() -> List.of("b.example", "10.0.0.3", "c.default.svc"), List::of);
         assertEquals(List.of("b.example:444"), hosts.seenFrom(request(OUTSIDE, "a.example:444")));
         assertEquals(List.of("b.example"), hosts.seenFrom(request(OUTSIDE, "10.0.0.1")));
         assertEquals(List.of("b.example"), hosts.seenFrom(request(INSIDE, "a.example")));

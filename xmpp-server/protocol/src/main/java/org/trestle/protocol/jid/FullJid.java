@@ -16,18 +16,6 @@ public final class FullJid implements Jid {
         this.text = bareJid.toString() + '/' + resource;
     }
 
-    /**
-     * Parses a full JID.
-     *
-     * @throws IllegalArgumentException if the text is not a JID of this form
-     */
-    public static FullJid of(String text) {
-        if (Jid.of(text) instanceof FullJid full) {
-            return full;
-        }
-        throw new IllegalArgumentException("'" + text + "' is not of the form local@domain/resource");
-    }
-
     /** Returns the cached encoding of this JID for the stanza writer. The array is shared and must not be modified. */
     public byte[] encoded(Function<String, byte[]> encoder) {
         byte[] known = encoded;

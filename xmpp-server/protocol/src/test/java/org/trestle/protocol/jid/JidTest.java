@@ -17,7 +17,7 @@ final class JidTest {
 
     @Test
     void splitsAtTheFirstSlashAndTheFirstAtSign() {
-        FullJid jid = FullJid.of("juliet@example.com/foo/bar@baz");
+        FullJid jid = (FullJid) Jid.of("juliet@example.com/foo/bar@baz");
         assertEquals("juliet", jid.local());
         assertEquals("example.com", jid.domain());
         assertEquals("foo/bar@baz", jid.resource());
@@ -96,11 +96,14 @@ final class JidTest {
         String longest = "a".repeat(1023);
         assertEquals(longest, BareJid.of(longest + "@example.com").local());
         assertNull(Jid.parse(longest + "a@example.com"));
-        assertEquals(longest, FullJid.of("a@example.com/" + longest).resource());
+        assertEquals(longest, ((FullJid) Jid.of("a@example.com/" + longest)).resource());
         assertNull(Jid.parse("a@example.com/" + longest + "a"));
         assertNull(Jid.parse("a@example.com/" + "é".repeat(512)));
         assertEquals(
-                511, FullJid.of("a@example.com/" + "é".repeat(511)).resource().length());
+                511,
+                ((FullJid) Jid.of("a@example.com/" + "é".repeat(511)))
+                        .resource()
+                        .length());
     }
 
     @Test
@@ -124,7 +127,6 @@ final class JidTest {
         assertInstanceOf(FullJid.class, Jid.of("a@b/c"));
         assertInstanceOf(DomainJid.class, Jid.of("b"));
         assertThrows(IllegalArgumentException.class, () -> BareJid.of("a@b/c"));
-        assertThrows(IllegalArgumentException.class, () -> FullJid.of("a@b"));
         assertThrows(IllegalArgumentException.class, () -> DomainJid.of("a@b"));
     }
 }

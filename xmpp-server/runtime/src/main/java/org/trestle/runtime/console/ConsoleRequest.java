@@ -24,13 +24,6 @@ public record ConsoleRequest(
         boolean batch,
         @Nullable String caller) {
 
-    /**
-     * Creates a request in batch mode, for a caller that is a program and reads the output only when it is complete.
-     */
-    public ConsoleRequest(List<String> arguments, Map<String, String> options, Terminal terminal) {
-        this(arguments, options, terminal, true, null);
-    }
-
     public String argument(int index) {
         return arguments.get(index);
     }

@@ -35,24 +35,6 @@ public record AdvertisedRelayStatus(
         int load,
         String directHost,
         String ipv6Host) {
-    /**
-     * Creates an announcement without a private address ({@code directHost}), so the other relays reach this relay only
-     * at {@code host}.
-     */
-    public AdvertisedRelayStatus(
-            NodeId node,
-            String host,
-            int port,
-            int tlsPort,
-            int sharedPort,
-            boolean accepting,
-            PortRange relayPorts,
-            String certificateName,
-            String tlsHost,
-            int load) {
-        this(node, host, port, tlsPort, sharedPort, accepting, relayPorts, certificateName, tlsHost, load, "", "");
-    }
-
     /** Returns the host advertised to TLS clients. */
     public String hostForTls() {
         return tlsHost.isEmpty() ? host : tlsHost;

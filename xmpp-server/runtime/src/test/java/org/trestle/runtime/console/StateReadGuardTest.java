@@ -30,7 +30,8 @@ final class StateReadGuardTest {
                     false,
                     seconds == null ? null : Duration.ofSeconds(seconds)));
         }
-        return StateReadGuard.age(new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers));
+        return StateReadGuard.age(
+                new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers, null, null));
     }
 
     @Test

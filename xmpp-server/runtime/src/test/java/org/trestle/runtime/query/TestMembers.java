@@ -32,7 +32,8 @@ public final class TestMembers {
             NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
             peers.add(new ClusterStatus.Peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
         }
-        ClusterStatus status = new ClusterStatus(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers);
+        ClusterStatus status =
+                new ClusterStatus(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers, null, null);
         return (Cluster) Proxy.newProxyInstance(
                 TestMembers.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},

@@ -18,6 +18,6 @@ public final class TestRelays {
     /** Returns an announcement without names. */
     public static AdvertisedRelayStatus relay(
             NodeId node, String host, int port, int tlsPort, int sharedPort, boolean taking, int load) {
-        return new AdvertisedRelayStatus(node, host, port, tlsPort, sharedPort, taking, PORTS, "", "", load);
+        return new AdvertisedRelayStatus(node, host, port, tlsPort, sharedPort, taking, PORTS, "", "", load, "", "");
     }
 }

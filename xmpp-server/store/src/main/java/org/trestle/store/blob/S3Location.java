@@ -40,11 +40,6 @@ public record S3Location(
         this(endpoint, prefix, region, accessKey, secretKey, trust, "", S3CredentialSource.KEYS);
     }
 
-    /** Like {@link #of(String, String, boolean, String)}, with permanent keys. */
-    public static S3Location of(String url, @Nullable String region, String accessKey, String secretKey, String trust) {
-        return of(url, region, false, trust).withKeys(accessKey, secretKey, "");
-    }
-
     /**
      * Parses a URL of the form {@code https://host/bucket/prefix} or {@code https://bucket.host/prefix}. The result has no
      * credentials yet. The message of an {@link IllegalArgumentException} never quotes the URL, which may contain a

@@ -37,7 +37,8 @@ final class S3LocationTest {
     void readsBothUrlStylesOfKnownProviders(String service, String region) {
         for (String bucket : List.of("chat", "chat.example.com")) {
             for (String address : List.of(service + "/" + bucket, bucket + "." + service + ":443")) {
-                S3Location location = S3Location.of(" HTTPS://" + address + "/a/b/ ", null, "k", "s", "");
+                S3Location location = S3Location.of(" HTTPS://" + address + "/a/b/ ", null, false, "")
+                        .withKeys("k", "s", "");
                 assertEquals(
                         List.of("https://" + service, bucket, "a/b/", region),
                         List.of(location.service().toString(), location.bucket(), location.prefix(), location.region()),
@@ -66,9 +67,10 @@ final class S3LocationTest {
                 "https://host/b?key=hunter2",
                 "hunter2 x",
                 "https://host/b/../hunter2")) {
-            assertFalse(String.valueOf(
-                            assertThrows(IllegalArgumentException.class, () -> S3Location.of(url, null, "k", "s", ""))
-                                    .getMessage())
+            assertFalse(String.valueOf(assertThrows(
+                                    IllegalArgumentException.class,
+                                    () -> S3Location.of(url, null, false, "").withKeys("k", "s", ""))
+                            .getMessage())
                     .contains("hunter2"));
         }
     }

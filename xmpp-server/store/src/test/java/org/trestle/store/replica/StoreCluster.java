@@ -37,6 +37,7 @@ import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.LocalLog;
 import org.trestle.cluster.sim.TestTables;
@@ -67,7 +68,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
             Member member = new Member(i);
             members.add(member);
             member.start();
-            await(member.tables.commit(member.state.memberRowsChange(member.id, 1 << 30)));
+            await(member.tables.commit(member.state.memberRowsChange(member.id, 1 << 30, Placement.NONE)));
             member.startEpoch();
         }
     }
@@ -237,7 +238,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         }
 
         private void create() {
-            state = new ClusterState();
+            state = new ClusterState(Long.MAX_VALUE);
             feed = new CommittedStoreWriteDispatcher(files);
             state.recordSink(feed);
             tables = new StateMachineTables(
@@ -311,7 +312,9 @@ public final class StoreCluster implements AutoCloseable, Timers {
                     null,
                     null,
                     0,
-                    peers);
+                    peers,
+                    null,
+                    null);
         }
 
         @Override

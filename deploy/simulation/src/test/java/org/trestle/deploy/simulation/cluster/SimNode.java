@@ -19,6 +19,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
@@ -146,7 +147,7 @@ public final class SimNode {
             standby = new StandbyObserver(world, member);
             Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
-                    member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now);
+                    member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now, ServedDomains.ANY);
             callBridges = new ReplicatedCallBridgeStore(member.tables(), new SecureRandom());
             // A restarted node replays its log while its XMPP server starts.
             timers.after(

@@ -57,11 +57,6 @@ public final class AdminAuthenticator {
             LoginListener journal,
             InstantSource clock) {}
 
-    /** Creates an authenticator that accepts only passwords and the sessions that they have started. */
-    public AdminAuthenticator(Dependencies with) {
-        this(with, SingleSignOn.NONE);
-    }
-
     public AdminAuthenticator(Dependencies with, SingleSignOn singleSignOn) {
         this.singleSignOn = singleSignOn;
         this.callers = with.callers();

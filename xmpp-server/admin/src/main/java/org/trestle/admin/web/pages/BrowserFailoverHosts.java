@@ -21,10 +21,6 @@ public record BrowserFailoverHosts(Supplier<List<String>> hosts, Supplier<List<S
      */
     private static final int MAX_PUBLISHED_HOSTS = 8;
 
-    public BrowserFailoverHosts(Supplier<List<String>> hosts) {
-        this(hosts, List::of);
-    }
-
     /**
      * Returns the failover hosts for this request's browser, each as host and port for use in a URL. A browser that
      * came through an edge proxy gets only the edges' public names. Internal hosts are included only if the browser

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.http.HttpRequest;
+import org.trestle.net.peer.ConnectionPeer;
 
 final class RequestBodyParserTest {
     private static final String FORM = RequestBodyParser.FORM;
@@ -30,12 +31,14 @@ final class RequestBodyParserTest {
                 "POST",
                 "/",
                 Map.of(),
+                "/",
                 new DefaultHttpHeaders().add("Content-Type", type),
                 body.getBytes(StandardCharsets.UTF_8),
-                new InetSocketAddress("192.0.2.1", 1),
+                ConnectionPeer.direct(new InetSocketAddress("192.0.2.1", 1)),
                 true,
                 "a.example",
-                new CompletableFuture<>());
+                new CompletableFuture<>(),
+                () -> {});
     }
 
     private static Map<String, List<String>> password(String value) {

@@ -11,10 +11,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -33,7 +37,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 2, 64);
     public final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system());
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
     public final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     public final SaslMechanisms mechanisms;
     public final AdminAuthenticator administrators;
@@ -52,20 +56,25 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
         accounts.add("alice@example.com", "top-secret", false)
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
-        PasswordStore passwords = new PasswordStore(accounts, operators);
+        PasswordStore passwords = new PasswordStore(accounts, operators, ExternalPasswordVerifier.NONE);
         mechanisms = new AccountSaslMechanisms(
-                new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random)),
+                new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random), null),
                 new ClientCertificates(List.of(), List.of(), () -> now),
-                LoginRateLimiter.standard(),
-                random);
-        administrators = new AdminAuthenticator(new AdminAuthenticator.Dependencies(
-                tables,
-                () -> serving,
-                mechanisms,
-                new AdminAccounts(accounts, operators, passwords),
-                () -> "example.com",
-                this,
-                () -> now));
+                new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
+                random,
+                new AccountSaslMechanisms.Anonymous(
+                        domain -> false,
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
+        administrators = new AdminAuthenticator(
+                new AdminAuthenticator.Dependencies(
+                        tables,
+                        () -> serving,
+                        mechanisms,
+                        new AdminAccounts(accounts, operators, passwords),
+                        () -> "example.com",
+                        this,
+                        () -> now),
+                SingleSignOn.NONE);
     }
 
     /** Adds an operator account with the password {@code top-secret}. */

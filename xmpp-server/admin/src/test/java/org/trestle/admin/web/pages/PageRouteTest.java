@@ -54,7 +54,7 @@ final class PageRouteTest {
             new PageFiles(),
             List.of(ConsoleCommand.change(
                     "xmpp fly", "<where>", "lets it <b>fly</b>", request -> Confirmation.of("up"))),
-            new BrowserFailoverHosts(() -> List.of("xmpp2.example.com", "2001:db8::3")));
+            new BrowserFailoverHosts(() -> List.of("xmpp2.example.com", "2001:db8::3"), List::of));
     private static TestHttpServer listener;
 
     @BeforeAll

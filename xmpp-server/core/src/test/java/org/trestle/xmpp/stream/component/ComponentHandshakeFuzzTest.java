@@ -22,7 +22,9 @@ import org.trestle.server.TestFeatures;
 import org.trestle.server.Wire;
 import org.trestle.server.XmppServer;
 import org.trestle.server.XmppSettings;
+import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 
 /**
@@ -59,7 +61,10 @@ final class ComponentHandshakeFuzzTest {
                 },
                 () -> Set.of(TestCluster.DOMAIN),
                 SessionLimits.DEFAULT,
-                "1.2.3");
+                ExtDiscoServiceProvider.NONE,
+                LoginListener.NONE,
+                "1.2.3",
+                null);
         server = XmppServer.open(
                         settings,
                         TestFeatures.ofModule().create(),

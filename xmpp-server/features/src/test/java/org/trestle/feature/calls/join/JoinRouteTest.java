@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
@@ -60,7 +61,7 @@ final class JoinRouteTest {
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 2, 64);
     private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(new LocalTables(), derivation, () -> NOW);
+            new ReplicatedAccountStore(new LocalTables(), derivation, () -> NOW, ServedDomains.ANY);
     private final AtomicLong nanos = new AtomicLong();
     private final List<Element> asked = new CopyOnWriteArrayList<>();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
@@ -99,7 +100,7 @@ final class JoinRouteTest {
                 new JoinPageSettings(spaces.tables(), () -> "https://edge.example.com"),
                 () -> "example.com",
                 accounts,
-                new BrowserFailoverHosts(() -> List.of("xmpp2.example.com")),
+                new BrowserFailoverHosts(() -> List.of("xmpp2.example.com"), List::of),
                 () -> NOW,
                 nanos::get));
     }

@@ -96,7 +96,7 @@ public final class FakeReachability {
     List<KnownRelay> relays() {
         return List.of(new KnownRelay(
                 new AdvertisedRelayStatus(
-                        self, relayHost, 3478, 0, 0, true, new TurnConfig.PortRange(24000, 29999), "", "", 0),
+                        self, relayHost, 3478, 0, 0, true, new TurnConfig.PortRange(24000, 29999), "", "", 0, "", ""),
                 "xmpp1",
                 true));
     }

@@ -143,7 +143,17 @@ final class ActivityMonitorTest {
         @Override
         public ClusterStatus status() {
             return new ClusterStatus(
-                    self, true, NodeRole.FOLLOWER, 4, TWO, null, null, 9, List.of(peer(ONE, 1), peer(TWO, 2)));
+                    self,
+                    true,
+                    NodeRole.FOLLOWER,
+                    4,
+                    TWO,
+                    null,
+                    null,
+                    9,
+                    List.of(peer(ONE, 1), peer(TWO, 2)),
+                    null,
+                    null);
         }
 
         private static ClusterStatus.Peer peer(NodeId id, int number) {

@@ -22,10 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.FakeHost;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.XmppStream;
@@ -44,8 +46,12 @@ final class BoshTransportTest {
     private final EmbeddedChannel clock = new EmbeddedChannel();
 
     private final FakeHost host = new FakeHost();
-    private final HttpTransportSecurity client =
-            new HttpTransportSecurity(new InetSocketAddress("192.0.2.1", 1), true, "example.com");
+    private final HttpTransportSecurity client = new HttpTransportSecurity(
+            ConnectionPeer.direct(new InetSocketAddress("192.0.2.1", 1)),
+            true,
+            "example.com",
+            ConferenceUrlParameters.NONE,
+            "");
     private WebSocketBoshAcceptor streams =
             new WebSocketBoshAcceptor(clock.eventLoop(), new ClientSettings(true, 3, StreamLimits.DEFAULT), host);
     private String sid = "";

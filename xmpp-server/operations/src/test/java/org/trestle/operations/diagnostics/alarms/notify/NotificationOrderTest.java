@@ -75,7 +75,9 @@ final class NotificationOrderTest {
                 Stream.of(0, 1)
                         .map(node -> new ClusterStatus.Peer(
                                 id(node), "xmpp" + node, address, address, true, node != isolated, Duration.ZERO))
-                        .toList());
+                        .toList(),
+                null,
+                null);
     }
 
     @BeforeEach
