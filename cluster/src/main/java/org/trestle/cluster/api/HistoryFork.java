@@ -5,6 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 
 /**
  * Two histories of one cluster, which both have committed changes and cannot be merged. An operator must
@@ -58,8 +59,7 @@ public record HistoryFork(Cause cause, Branch own, Branch other) {
     public String describe(Branch branch) {
         String entries = String.join(", ", branch.names())
                 + (branch.nodes().size() == 1 ? " has " : " have ")
-                + branch.entries()
-                + (branch.entries() == 1 ? " log entry" : " log entries");
+                + Plurals.count(branch.entries(), "log entry", "log entries");
         Instant time = branch.time() == null ? null : branch.time().truncatedTo(ChronoUnit.SECONDS);
         return cause == Cause.TAKEOVERS
                 ? entries + " since the takeover at " + time

@@ -2,6 +2,7 @@ package org.trestle.base.log;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 
 /**
  * A summary, for the operator, of the refusals with one cause and one client address.
@@ -17,6 +18,6 @@ public record RejectedRequestSummary<C>(
 
     /** Formats the count, for example {@code 1 time}. */
     public String times() {
-        return count + (count == 1 ? " time" : " times");
+        return Plurals.count(count, "time");
     }
 }

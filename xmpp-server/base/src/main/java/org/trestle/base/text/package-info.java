@@ -1,5 +1,5 @@
 /**
- * Makes untrusted text safe for terminals and logs.
+ * Writes text for terminals and logs: untrusted text made safe, and numbers with their nouns.
  */
 @NullMarked
 package org.trestle.base.text;

@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 
 /**
  * The output that waits for one recipient.
@@ -51,8 +52,7 @@ public record Backlog(long stanzas, long bytes, Duration age) {
 
     /** Returns a text such as "2100 stanzas (4212 KiB, up to 35 s old)". */
     public String describe() {
-        return (stanzas == 0 ? "output" : stanzas == 1 ? "1 stanza" : stanzas + " stanzas") + " ("
-                + describeSizeAndAge() + ")";
+        return (stanzas == 0 ? "output" : Plurals.count(stanzas, "stanza")) + " (" + describeSizeAndAge() + ")";
     }
 
     public String describeSizeAndAge() {

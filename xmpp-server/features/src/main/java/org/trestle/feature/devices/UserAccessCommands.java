@@ -6,6 +6,7 @@ import org.trestle.auth.accounts.AccountStatus;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
@@ -57,7 +58,7 @@ public final class UserAccessCommands {
         Await.appliedEverywhere(cluster, accounts.enable(jid, false));
         // This also ends the sessions of a node that has failed, and is not declared lost yet.
         end(cluster.directory().bindings(jid));
-        return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
+        return Confirmation.of("user " + jid + " disabled; " + Plurals.count(sessions.size(), "session") + " ended");
     }
 
     private Confirmation enable(ConsoleRequest request) throws ConsoleException {
@@ -86,7 +87,7 @@ public final class UserAccessCommands {
                     ErrorCategory.MISSING, jid + " has no session; \"xmpp sessions\" lists the sessions");
         }
         end(sessions);
-        return Confirmation.of(count(sessions) + " of " + jid.bare() + " ended");
+        return Confirmation.of(Plurals.count(sessions.size(), "session") + " of " + jid.bare() + " ended");
     }
 
     /** Removes the sessions from the directory, which makes their nodes close the streams. */
@@ -97,9 +98,5 @@ public final class UserAccessCommands {
                         .toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new);
         Await.appliedEverywhere(cluster, CompletableFuture.allOf(removals));
-    }
-
-    private static String count(List<Binding> sessions) {
-        return sessions.size() + (sessions.size() == 1 ? " session" : " sessions");
     }
 }

@@ -6,6 +6,7 @@ import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenSlots;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
@@ -106,7 +107,7 @@ public final class UserDeviceCommands {
                             + "\" lists the clients");
         }
         Await.appliedEverywhere(cluster, devices.logOut(BareJid.of(jid), client == null ? null : clients));
-        return Confirmation.of(clients.size() + (clients.size() == 1 ? " client" : " clients")
+        return Confirmation.of(Plurals.count(clients.size(), "client")
                 + " logged out; a client that has stored the password can still log in with it");
     }
 

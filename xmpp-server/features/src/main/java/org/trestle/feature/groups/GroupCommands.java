@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.MucServiceDomains;
@@ -358,7 +359,7 @@ public final class GroupCommands {
 
     private String size(Group group) {
         return "group " + group.qualifiedName() + " has "
-                + count(groups.members(group).size());
+                + Plurals.count(groups.members(group).size(), "member");
     }
 
     private Group group(ConsoleRequest request) throws ConsoleException {
@@ -400,10 +401,6 @@ public final class GroupCommands {
         return values;
     }
 
-    private static String count(int members) {
-        return members + (members == 1 ? " member" : " members");
-    }
-
     private static String text(Page page) {
         if (page.groups().isEmpty()) {
             return "no groups; add one with \"xmpp group add <group>\"\n";
@@ -411,7 +408,7 @@ public final class GroupCommands {
         StringBuilder text = new StringBuilder();
         for (Summary summary : page.groups()) {
             Group group = summary.group();
-            text.append(TerminalEscaper.of(group.qualifiedName()) + ": " + count(summary.size())
+            text.append(TerminalEscaper.of(group.qualifiedName()) + ": " + Plurals.count(summary.size(), "member")
                     + (group.sharedRoster() ? ", shared roster" : "")
                     + (group.directory() == null ? "" : ", from LDAP") + "\n");
         }

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -157,8 +158,7 @@ public final class MigrationReport {
         progress();
         summary = skipped.get() == 0
                 ? result
-                : result + "; " + skipped.get() + (skipped.get() == 1 ? " record is" : " records are")
-                        + " listed above as skipped";
+                : result + "; " + Plurals.count(skipped.get(), "record is", "records are") + " listed above as skipped";
         return this;
     }
 }

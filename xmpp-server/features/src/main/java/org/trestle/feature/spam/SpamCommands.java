@@ -8,6 +8,7 @@ import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
@@ -169,8 +170,7 @@ public final class SpamCommands {
             List<SpamReport> batch = matching.subList(from, Math.min(matching.size(), from + MAX_DELETES_PER_CHANGE));
             Await.appliedEverywhere(cluster, cluster.tables().commit(SpamReportStore.remove(batch)));
         }
-        return Confirmation.of(
-                matching.size() == 1 ? "1 report was deleted" : matching.size() + " reports were deleted");
+        return Confirmation.of(Plurals.count(matching.size(), "report was deleted", "reports were deleted"));
     }
 
     private static ConsoleException missing(ConsoleRequest request) {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.feature.upload.catalog.UploadNameSanitizer;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
@@ -212,7 +213,7 @@ public final class UploadCommands implements Subsystem {
 
     private static String describeRetention(UploadPolicy policy) {
         long days = policy.retention().toDays();
-        String time = policy.expires() ? "for " + days + (days == 1 ? " day" : " days") : "without a time limit";
+        String time = policy.expires() ? "for " + Plurals.count(days, "day") : "without a time limit";
         return policy.followsMessages() ? time + " (set by \"xmpp store limits\")" : time;
     }
 
@@ -345,7 +346,7 @@ public final class UploadCommands implements Subsystem {
             DataLossGuard.confirm(request, UploadStore.lossOf(found.stream()));
         }
         Await.appliedEverywhere(uploads.cluster, uploads.store.delete(found));
-        return Confirmation.of("deleted " + found.size() + (found.size() == 1 ? " file" : " files") + " of "
+        return Confirmation.of("deleted " + Plurals.count(found.size(), "file") + " of "
                 + found.get(0).account());
     }
 

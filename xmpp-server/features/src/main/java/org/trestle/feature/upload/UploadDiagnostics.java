@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.text.Plurals;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.storage.UploadMaintenance;
 import org.trestle.runtime.console.DestructiveOperationLock;
@@ -56,7 +57,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
             alarms.add(
                     alarm(
                             UPLOADS_LOST,
-                            (lost == 1 ? "1 uploaded file has" : lost + " uploaded files have")
+                            Plurals.count(lost, "uploaded file has", "uploaded files have")
                                     + " no intact copy, and backups are incomplete for that reason",
                             "\"xmpp upload list --lost\" lists such files; copy them back from a former node, or remove them with \"xmpp upload del\""));
         }

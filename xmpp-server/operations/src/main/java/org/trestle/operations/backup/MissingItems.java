@@ -2,6 +2,7 @@ package org.trestle.operations.backup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.CheckResult;
 import org.trestle.runtime.console.Confirmation;
@@ -26,7 +27,7 @@ final class MissingItems {
                 text.append("MISSING: ").append(TerminalEscaper.of(item)).append('\n'));
         if (!missing.isEmpty()) {
             text.append("INCOMPLETE: ")
-                    .append(missing.size() == 1 ? "1 item is" : missing.size() + " items are")
+                    .append(Plurals.count(missing.size(), "item is", "items are"))
                     .append(" missing; \"xmpp upload list --lost\" lists the files that the cluster cannot read now\n");
         }
         return text.toString();

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.trestle.admin.capability.SiteService;
 import org.trestle.admin.capability.SiteService.Kind;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
@@ -62,7 +63,7 @@ record SiteDrainCheck(
             objections.add("no call bridge outside it can host the calls (\"bridge status\" shows the bridges)");
         }
         if (files > 0) {
-            objections.add((files == 1 ? "1 uploaded file has" : files + " uploaded files have")
+            objections.add(Plurals.count(files, "uploaded file has", "uploaded files have")
                     + " no copy outside it (wait until the other nodes have copied them)");
         }
         return objections;

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -76,15 +77,15 @@ final class NodeRestart {
             prepare(before, take, drainTime);
             endedCalls = relayedCalls(before);
             if (endedCalls > 0) {
-                request.progress("WARNING: the restart ends " + callsText(endedCalls));
+                request.progress("WARNING: the restart ends " + Plurals.count(endedCalls, "relayed call"));
             }
             restart(before);
         } catch (ConsoleException failure) {
             cancel();
             throw failure;
         }
-        return Confirmation.of(
-                verify(before) + (endedCalls > 0 ? ". The restart has ended " + callsText(endedCalls) : ""));
+        return Confirmation.of(verify(before)
+                + (endedCalls > 0 ? ". The restart has ended " + Plurals.count(endedCalls, "relayed call") : ""));
     }
 
     /** Such a member may not check the upgrade before it stops, and the installed release would then refuse to start. */
@@ -110,10 +111,6 @@ final class NodeRestart {
                     "WARNING: the restart ends any relayed calls, which cannot be counted: " + unknown.getMessage());
             return 0;
         }
-    }
-
-    private static String callsText(long count) {
-        return count + (count == 1 ? " relayed call" : " relayed calls");
     }
 
     private String time(String option, String fallback) throws ConsoleException {
@@ -151,8 +148,9 @@ final class NodeRestart {
         request.progress("this node has its turn; draining it");
         long calls = relayedCalls(member);
         if (calls > 0) {
-            request.progress("this node has " + callsText(calls) + ", and the restart ends those that remain after "
-                    + time + ". To wait longer, interrupt this command, and run \"trestle node restart --drain 1h\"");
+            request.progress("this node has " + Plurals.count(calls, "relayed call")
+                    + ", and the restart ends those that remain after " + time
+                    + ". To wait longer, interrupt this command, and run \"trestle node restart --drain 1h\"");
         }
         try {
             node.execute("node drain --wait " + time);

@@ -2,6 +2,7 @@ package org.trestle.operations.sites;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.base.text.Plurals;
 
 /**
  * The answer to "what happens if this site fails?". The commands, the doctor, the alarms and the dashboard all show it.
@@ -69,8 +70,7 @@ record SiteFailure(
                     filesOnlyHere == 0,
                     filesOnlyHere == 0
                             ? "no file is stored only in this site"
-                            : filesOnlyHere + (filesOnlyHere == 1 ? " file has" : " files have")
-                                    + " no copy in another site"));
+                            : Plurals.count(filesOnlyHere, "file has", "files have") + " no copy in another site"));
         }
         for (Spread service : services()) {
             if (service.here() > 0) {

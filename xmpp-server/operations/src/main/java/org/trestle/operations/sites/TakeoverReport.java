@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.SiteRecovery.Survivor;
@@ -113,7 +114,7 @@ record TakeoverReport(TakeoverPlan plan, @Nullable Long filesLost, boolean archi
         }
         return filesLost == 0
                 ? "no file is stored only in another site."
-                : filesLost + (filesLost == 1 ? " file is" : " files are")
+                : Plurals.count(filesLost, "file is", "files are")
                         + " stored only in another site, and cannot be read until it rejoins.";
     }
 

@@ -1,6 +1,7 @@
 package org.trestle.operations.store;
 
 import java.util.List;
+import org.trestle.base.text.Plurals;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
@@ -70,9 +71,7 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     "Retention",
                     "retention",
                     OutputSchema.TEXT,
-                    limits -> limits.retentionDays() == 0
-                            ? "unlimited"
-                            : limits.retentionDays() + (limits.retentionDays() == 1 ? " day" : " days"))
+                    limits -> limits.retentionDays() == 0 ? "unlimited" : Plurals.count(limits.retentionDays(), "day"))
             .with("retentionDays", OutputSchema.NUMBER, StoreLimits::retentionDays)
             .with(
                     "One archive",

@@ -5,6 +5,7 @@ import java.util.List;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.AccountQuery;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -77,7 +78,7 @@ public final class UserSearchCommands {
             return listing.filtered() ? "no users match\n" : "no users; add one with \"xmpp user add <jid>\"\n";
         }
         if (listing.users().isEmpty()) {
-            return "the list has only " + listing.total() + (listing.total() == 1 ? " user\n" : " users\n");
+            return "the list has only " + Plurals.count(listing.total(), "user") + "\n";
         }
         StringBuilder text = new StringBuilder();
         for (ListedUser user : listing.users()) {

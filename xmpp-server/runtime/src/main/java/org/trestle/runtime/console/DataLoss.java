@@ -2,6 +2,7 @@ package org.trestle.runtime.console;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.base.text.Plurals;
 
 /**
  * The stored data that an operation would delete, in words for the operator. Immutable.
@@ -28,7 +29,7 @@ public record DataLoss(List<String> parts) {
 
     /** Adds {@code count} items, unless the count is zero. */
     public DataLoss and(long count, String singular, String plural) {
-        return count == 0 ? this : and(of(count + " " + (count == 1 ? singular : plural)));
+        return count == 0 ? this : and(of(Plurals.count(count, singular, plural)));
     }
 
     public DataLoss and(DataLoss other) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 import org.trestle.net.ServerIdentity;
 
 /** Warns about expiring certificates, once a day for each, starting thirty days before expiry. Not thread-safe. */
@@ -114,8 +115,7 @@ public final class CertificateExpiryTracker {
     private static String message(ServerIdentity identity, String owner, Instant now) {
         Instant end = end(identity.chain().get(0));
         long days = Duration.between(now, end).toDays();
-        String when =
-                !end.isAfter(now) ? "has expired" : days == 1 ? "expires in 1 day" : "expires in " + days + " days";
+        String when = !end.isAfter(now) ? "has expired" : "expires in " + Plurals.count(days, "day");
         return "the certificate " + identity.certificateFile() + " " + owner + " " + when + " (" + end + ")";
     }
 

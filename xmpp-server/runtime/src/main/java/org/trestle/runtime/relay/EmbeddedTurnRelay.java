@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.text.Plurals;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.network.HostNetwork;
 import org.trestle.runtime.network.HostNetworkReader;
@@ -301,7 +302,7 @@ public final class EmbeddedTurnRelay {
     public CompletionStage<Void> stop(String reason) {
         int calls = quotas().total();
         if (calls > 0) {
-            log.warn("stopping the TURN relay ends {} relayed call{}: {}", calls, calls == 1 ? "" : "s", reason);
+            log.warn("stopping the TURN relay ends {}: {}", Plurals.count(calls, "relayed call"), reason);
         }
         return server.stop(reason);
     }

@@ -18,6 +18,7 @@ import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
@@ -380,8 +381,8 @@ public final class EdgeCommands {
                             + name + "\"");
         }
         return Confirmation.of("the edge " + name + " refuses new clients; it still has "
-                + EdgeStatusView.count(edge.clients(), "client") + " and "
-                + EdgeStatusView.count(report.relay().totalAllocations(), "allocation"));
+                + Plurals.count(edge.clients(), "client") + " and "
+                + Plurals.count(report.relay().totalAllocations(), "allocation"));
     }
 
     private Confirmation remove(ConsoleRequest request) throws ConsoleException {

@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
@@ -174,7 +175,7 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
         if (!edge.link().site().isEmpty()) {
             lines.add(line("Site", edge.link().site()));
         }
-        lines.add(line("State", edge.state().label() + ", " + count(edge.clients(), "client")));
+        lines.add(line("State", edge.state().label() + ", " + Plurals.count(edge.clients(), "client")));
         for (Tunnel tunnel : edge.tunnels()) {
             lines.add(line("Tunnel", tunnel.node() + ": " + describe(tunnel)));
         }
@@ -194,8 +195,8 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                                     + report.arrivals().stream()
                                             .filter(arrival -> arrival.label().equals(port.label()))
                                             .findFirst()
-                                            .map(arrival ->
-                                                    count(arrival.count(), "connection") + ", " + latest(arrival))
+                                            .map(arrival -> Plurals.count(arrival.count(), "connection") + ", "
+                                                    + latest(arrival))
                                             .orElse("no client yet")));
                 }
             }
@@ -230,7 +231,7 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                         "up for %s, round trip %.1f ms, %s",
                         age,
                         tunnel.roundTrip().toNanos() / 1e6,
-                        count(tunnel.clients(), "client"))
+                        Plurals.count(tunnel.clients(), "client"))
                 + (tunnel.accepting() ? "" : "; the node accepts no clients")
                 + (tunnel.failure() == null ? "" : "; last error: it " + tunnel.problem());
     }
@@ -246,17 +247,13 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
         return "port " + profile.turnPort() + (profile.httpsPort() == 0 ? "" : " and " + profile.httpsPort())
                 + ", relay ports "
                 + profile.firstRelayPort() + "-" + profile.lastRelayPort() + ", "
-                + count(relay.totalAllocations(), "allocation")
+                + Plurals.count(relay.totalAllocations(), "allocation")
                 + (transports.isEmpty() ? "" : " (" + transports + ")") + ", key epochs " + relay.keyEpochs();
     }
 
     static String latest(Activity activity) {
         return "last from " + activity.address() + " " + DurationText.format(Duration.ofMillis(activity.ageMillis()))
                 + " ago";
-    }
-
-    static String count(long number, String noun) {
-        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
     private static String line(String label, String text) {

@@ -4,6 +4,7 @@ import java.util.List;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.feature.domains.DomainArguments;
@@ -27,8 +28,8 @@ public final class MucServiceCommands {
     private static final OutputFields<List<MucServiceUsage>> SERVICES = OutputFields.lines(
             "services",
             SERVICE,
-            use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.occupants()
-                    + (use.occupants() == 1 ? " occupant" : " occupants"),
+            use -> use.domain() + ": " + Plurals.count(use.rooms(), "room") + ", "
+                    + Plurals.count(use.occupants(), "occupant"),
             "no MUC services; add one with \"xmpp muc add <domain>\"");
 
     private final Cluster cluster;

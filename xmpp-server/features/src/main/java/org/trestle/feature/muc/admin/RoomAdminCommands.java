@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -231,8 +232,9 @@ public final class RoomAdminCommands {
         Await.appliedEverywhere(cluster, setting.set(cluster.tables(), count));
         return Confirmation.of(
                 setting.equals(ClusterWideSetting.ROOM_OCCUPANTS)
-                        ? "a room may have " + count(directory().maxOccupants(), "occupant") + "; nobody is removed"
-                        : "an account may have " + count(directory().maxPersistentRooms(), "persistent room")
+                        ? "a room may have " + Plurals.count(directory().maxOccupants(), "occupant")
+                                + "; nobody is removed"
+                        : "an account may have " + Plurals.count(directory().maxPersistentRooms(), "persistent room")
                                 + "; existing rooms are kept");
     }
 
@@ -252,12 +254,9 @@ public final class RoomAdminCommands {
                 ErrorCategory.MISSING, "there is no room " + room + "; \"xmpp room list\" shows the rooms");
     }
 
-    private static String count(long count, String noun) {
-        return count + " " + noun + (count == 1 ? "" : "s");
-    }
-
     private static String line(Summary room) {
-        return room.address() + ": " + count(room.bytes(), "byte") + ", " + count(room.occupants(), "occupant") + ", "
+        return room.address() + ": " + Plurals.count(room.bytes(), "byte") + ", "
+                + Plurals.count(room.occupants(), "occupant") + ", "
                 + (room.persistent() ? "persistent" : "temporary")
                 + (room.creator() == null ? "" : ", created by " + room.creator()) + "\n";
     }
@@ -266,7 +265,7 @@ public final class RoomAdminCommands {
         if (page.rooms().isEmpty()) {
             return page.total() == 0
                     ? "there are no rooms\n"
-                    : "the list has only " + count(page.total(), "room") + "\n";
+                    : "the list has only " + Plurals.count(page.total(), "room") + "\n";
         }
         StringBuilder text = new StringBuilder();
         page.rooms().forEach(room -> text.append(line(room)));
@@ -282,18 +281,18 @@ public final class RoomAdminCommands {
         }
         text.append("Access: " + (room.listed() ? "public" : "hidden") + (room.membersOnly() ? ", members only" : "")
                 + (room.passwordProtected() ? ", password protected" : "") + ", at most "
-                + count(room.maxOccupants(), "occupant") + "\n");
+                + Plurals.count(room.maxOccupants(), "occupant") + "\n");
         text.append("Storage:\n");
         room.parts()
-                .forEach(part -> text.append("  " + part.table() + ": " + count(part.rows(), "row") + ", "
-                        + count(part.bytes(), "byte") + "\n"));
+                .forEach(part -> text.append("  " + part.table() + ": " + Plurals.count(part.rows(), "row") + ", "
+                        + Plurals.count(part.bytes(), "byte") + "\n"));
         text.append(room.affiliations().isEmpty() ? "" : "Affiliations:\n");
         room.affiliations().forEach(member -> text.append("  " + member.jid() + ": " + member.affiliation() + "\n"));
         text.append(room.occupants().isEmpty() ? "" : "Occupants:\n");
         room.occupants()
                 .forEach(occupant -> text.append("  " + occupant.nick() + ": " + occupant.jid() + ", "
                         + occupant.role().value() + ", presence of "
-                        + count(occupant.content().length(), "byte")
+                        + Plurals.count(occupant.content().length(), "byte")
                         + "\n"));
         return text.toString();
     }

@@ -2,6 +2,7 @@ package org.trestle.feature.pubsub.admin;
 
 import java.util.List;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.pubsub.PubSubAdministration;
 import org.trestle.feature.pubsub.PubSubAdministration.NodeSummary;
@@ -81,8 +82,7 @@ public final class PubSubCommands {
                 .orElseThrow(() -> new ConsoleException(
                         ErrorCategory.MISSING,
                         service + " has no such node; \"xmpp pubsub list " + service + "\" lists its nodes"));
-        String subject = "the node " + node.name() + " of " + service + " with " + node.items()
-                + (node.items() == 1 ? " item" : " items");
+        String subject = "the node " + node.name() + " of " + service + " with " + Plurals.count(node.items(), "item");
         DataLossGuard.confirm(request, DataLoss.of(subject));
         return Confirmation.of("deleted " + subject);
     }

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
+import org.trestle.base.text.Plurals;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.task.OptimisticUpdate;
@@ -188,8 +189,7 @@ public final class BackupScheduler implements AutoCloseable {
                     : series.prune(schedule.keep(), name, complete ? name : state.goodName());
             return written.result(
                     destination.locate(name),
-                    "it was read back and is intact; deleted " + deleted
-                            + (deleted == 1 ? " older backup" : " older backups"));
+                    "it was read back and is intact; deleted " + Plurals.count(deleted, "older backup"));
         } catch (IOException | ConsoleException failure) {
             String problem = node.nodeName() + " could not back up to " + schedule.destination() + ": "
                     + describe(schedule, failure);
