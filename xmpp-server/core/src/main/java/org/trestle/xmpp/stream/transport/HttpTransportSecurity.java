@@ -24,10 +24,6 @@ public record HttpTransportSecurity(
         ConnectionPeer peer, boolean isSecured, String host, ConferenceUrlParameters query, String target)
         implements TransportSecurity {
 
-    public HttpTransportSecurity(InetSocketAddress address, boolean isSecured, String host) {
-        this(ConnectionPeer.direct(address), isSecured, host, ConferenceUrlParameters.NONE, "");
-    }
-
     @Override
     public @Nullable String serverName() {
         return null;
