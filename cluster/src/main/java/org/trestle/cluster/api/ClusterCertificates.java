@@ -12,7 +12,7 @@ public interface ClusterCertificates {
 
     /**
      * @param authority the fingerprint of the CA
-     * @param members lacks those that have not recorded a certificate, because they run an earlier release or are joining
+     * @param members lacks those that have not recorded a certificate, because they are joining
      */
     record Status(String authority, Instant authorityValidUntil, Map<NodeId, MemberCertificate> members) {}
 

@@ -18,7 +18,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Stores the management accounts. They have their own table, because older nodes treat every row of {@code users} as an
+ * Stores the management accounts. They have their own table, because every row of {@code users} is an
  * XMPP account. The key is the name as {@link CredentialNormalizer#username} prepares it. The value is one byte for the role,
  * followed by the SCRAM keys. Stages fail like those of {@link Accounts}. Thread-safe.
  */

@@ -37,7 +37,7 @@ public record FastTokenSlots(
             out.writeUTF(description);
             encode(current, out);
             encode(next, out);
-            // The chains come last, where earlier releases ignore them.
+            // The chains come last, because old rows lack them.
             for (FastToken token : tokens()) {
                 token.encodeChain(out);
             }

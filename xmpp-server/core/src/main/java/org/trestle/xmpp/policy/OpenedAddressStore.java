@@ -12,7 +12,7 @@ import org.trestle.cluster.task.OptimisticUpdate;
 
 /**
  * Stores the addresses that the operator has opened to guests, or to the anonymous users of a domain. Each is a row of the
- * settings, which nodes of an earlier release replicate and ignore. Stateless and thread-safe.
+ * settings. Stateless and thread-safe.
  */
 public record OpenedAddressStore(Tables tables) {
     /** Names all guests. Anonymous users are named by their domain. */

@@ -67,7 +67,6 @@ record ProxyMessage(Kind kind, long connection, byte[] payload) {
             return FORMAT.read(bytes, in -> {
                 Address partner = new Address(new NodeId(in.readUTF()), in.readLong());
                 String account = in.readUTF();
-                // Earlier releases send no logins, and ignore them.
                 List<Login> logins = new ArrayList<>();
                 while (in.available() > 0) {
                     logins.add(new Login(in.readUTF(), LoginCredential.decode(in.readUTF())));

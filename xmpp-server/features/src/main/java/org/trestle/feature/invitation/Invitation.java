@@ -98,7 +98,7 @@ record Invitation(
             }
             out.writeUTF(note);
             out.writeLong(expires.getEpochSecond());
-            // Earlier releases stop reading here, so the format version stays the same.
+            // Old rows end here.
             if (creator != null) {
                 creator.encode(out);
             }

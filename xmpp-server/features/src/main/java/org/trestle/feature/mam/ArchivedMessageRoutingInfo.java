@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
  *
  * @param submitter identifies the server process that submitted the message, so that a restarted node does not treat
  *     older entries as its own
- * @param node the node of that process, or null in an entry of release 1.0, which ignores this field
+ * @param node the node of that process, or null in an entry of release 1.0
  * @param recipient whether the recipient archives the message, and gets it from the log
  * @param sender whether the sender archives the message
  * @param sentCarbons whether the sender is a user of this server

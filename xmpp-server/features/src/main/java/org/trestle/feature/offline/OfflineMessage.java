@@ -51,13 +51,12 @@ record OfflineMessage(
     private static final int CHAT = 1;
     private static final int DATED = 2;
     /**
-     * The flag of a message that counts against the smaller quota for anonymous senders and guests. Earlier releases
-     * ignore it.
+     * The flag of a message that counts against the smaller quota for anonymous senders and guests.
      */
     private static final int RESTRICTED = 4;
 
     /**
-     * The flag bit that marks an offline message which is also in the account's archive. Earlier releases ignore it.
+     * The flag bit that marks an offline message which is also in the account's archive.
      */
     private static final int ARCHIVED = 8;
 

@@ -153,7 +153,7 @@ final class PushRegistrationStore {
                 out.writeUTF(each.options());
                 out.writeUTF(each.resource());
             }
-            // The credentials come last, where earlier releases ignore them.
+            // The credentials come last, because old rows lack them.
             for (PushRegistration each : registrations) {
                 out.writeUTF(each.credential().encode());
             }

@@ -109,7 +109,7 @@ final class TurnCredentialRowCodec {
             int sharedPort = in.readInt();
             PortRange ports = new PortRange(in.readInt(), in.readInt());
             String name = in.readUTF();
-            // The last three fields are optional, because nodes of older releases do not write them.
+            // The last three fields are optional, because old rows lack them.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
             String directHost = in.available() == 0 ? "" : in.readUTF();
             String ipv6Host = in.available() == 0 ? "" : in.readUTF();

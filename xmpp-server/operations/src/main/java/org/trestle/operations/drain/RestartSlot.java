@@ -28,8 +28,8 @@ import org.trestle.xmpp.lease.LeaseAddress;
 
 /**
  * The replicated row that lets one member restart at a time. A member takes it before it stops, and its next process
- * releases it when it serves and the replicas are complete. Every write checks the row's version, and earlier releases
- * ignore the row, so the slot works at every feature level. Thread-safe.
+ * releases it when it serves and the replicas are complete. Every write checks the row's version.
+ * Thread-safe.
  *
  * <p>After a reboot, the node keeps the slot for up to a minute while a call bridge lacks its standby instance.
  */

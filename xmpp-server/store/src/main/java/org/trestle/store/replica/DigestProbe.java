@@ -9,7 +9,7 @@ import org.trestle.store.sqlite.DigestRange;
 
 /**
  * A notice in the Raft log that makes every node compute the digest of a range when it applies the notice, and thus at
- * the same log position. Older releases ignore it, like any notice with an unknown topic.
+ * the same log position.
  *
  * @param id the random number under which the nodes keep the result
  */

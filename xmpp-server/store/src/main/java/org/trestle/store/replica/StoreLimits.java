@@ -86,7 +86,7 @@ public record StoreLimits(
             out.writeLong(keyedBytes);
             out.writeLong(totalBytes);
             out.writeLong(reserveBytes);
-            // Earlier releases stop reading here, so the format version stays the same.
+            // Old rows end here.
             if (fileRetentionDays != presumedFileRetention(retentionDays)) {
                 out.writeInt(fileRetentionDays);
             }

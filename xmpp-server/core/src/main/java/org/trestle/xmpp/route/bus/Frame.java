@@ -19,7 +19,7 @@ public sealed interface Frame {
      * @param number the sender's sequence number for duplicate detection, or 0 if there is none
      * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
      *     releases
-     * @param mayBeAcknowledged see {@link Envelope#mayBeAcknowledged}; release 1.5.0 ignores it
+     * @param mayBeAcknowledged see {@link Envelope#mayBeAcknowledged}
      */
     record RoutedStanza(
             RecipientSelectionMode recipient,

@@ -23,7 +23,7 @@ import org.trestle.xmpp.route.bus.Frame.PresenceSeen.Kind;
  * Strings and numbers are encoded by {@link StanzaCodec}. A tracked stanza is preceded by its queue ID (64 bits) and
  * position (32 bits).
  *
- * <p>The bits above the lower 32 of the sequence number hold the priority of the sender, {@link #RESENT} and {@link #ACKNOWLEDGED}. Earlier releases ignore them.
+ * <p>The bits above the lower 32 of the sequence number hold the priority of the sender, {@link #RESENT} and {@link #ACKNOWLEDGED}.
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals of RecipientSelectionMode are part of the frame format.
 public final class FrameCodec {

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.stream.transport;
 
 import com.google.common.net.HostAndPort;
-import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslConnectionProperties;

@@ -241,7 +241,7 @@ public final class RoomBroadcaster {
 
     /**
      * A connector recognizes a stanza by its position, so all nodes must list the occupants alike. A node that has restarted does
-     * not know the order of the joins. Nodes of an earlier release never serve an occupant that shares its peer.
+     * not know the order of the joins.
      */
     private static Collection<Occupant> othersInOrder(LiveRoom live, Occupant newcomer) {
         return ConnectorSessions.isSession(newcomer.session()) && Occupant.sharesPeer(newcomer.session())

@@ -24,7 +24,7 @@ public record RoomPrivacySettings(String privateMessages, List<String> broadcast
      * so this stored value is read as an empty list.
      *
      * <p>If an owner explicitly chooses "member", the value is stored twice, as {@code "member member"}. That form
-     * differs from the old default, and earlier releases can still read it.
+     * differs from the old default.
      */
     private static final List<String> FORMER_DEFAULT = List.of("member");
 

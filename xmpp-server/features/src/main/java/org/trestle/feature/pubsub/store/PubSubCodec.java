@@ -53,7 +53,7 @@ public final class PubSubCodec {
             for (Jid subscriber : node.subscriptions()) {
                 out.writeUTF(subscriber.toString());
             }
-            // Earlier releases stop reading here, so the format version stays the same.
+            // Old rows end here.
             if (DelegatedAffiliations.NODES.contains(node.name())) {
                 for (Jid holder : node.affiliations().keySet()) {
                     out.writeBoolean(node.delegated().contains(holder));

@@ -70,7 +70,7 @@ public record UploadPolicy(
             out.writeLong(accountBytes);
             out.writeLong(totalBytes);
             out.writeLong((followsMessages ? UNLIMITED : retention).toSeconds());
-            // Earlier releases stop reading here, so the format version stays the same.
+            // Old rows end here.
             if (followsMessages) {
                 out.writeBoolean(true);
             }

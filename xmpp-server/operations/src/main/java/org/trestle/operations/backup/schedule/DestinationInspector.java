@@ -74,7 +74,6 @@ final class DestinationInspector {
                 FIND_FILE, file -> lookUp(FILE_TIMEOUT, () -> findHere(file)).thenApply(List::of));
     }
 
-    /** Earlier releases read only the first column. */
     private static List<List<String>> whyUnwritable(String directory) {
         DirectoryProblem problem = DirectoryProblem.of(directory);
         return problem == null ? List.of() : List.of(List.of(problem.describe()));

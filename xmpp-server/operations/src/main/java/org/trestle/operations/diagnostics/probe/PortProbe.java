@@ -34,8 +34,7 @@ public final class PortProbe {
     private static final String SUBJECT = "probe.doors";
 
     /**
-     * The value of {@link NodePort#purpose} for the port that HTTPS, XMPP and TURN share. Earlier releases do not probe
-     * this port, and ignore results with this value.
+     * The value of {@link NodePort#purpose} for the port that HTTPS, XMPP and TURN share.
      */
     private static final String SHARED = "shared";
 

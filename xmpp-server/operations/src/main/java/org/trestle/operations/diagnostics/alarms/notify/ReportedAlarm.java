@@ -30,7 +30,7 @@ record ReportedAlarm(String owner, Alarm alarm, Phase phase) {
                 phase.name())));
     }
 
-    /** Releases before 1.3.0 neither write nor read the phase. */
+    /** Old rows have no phase. */
     static ReportedAlarm decode(Row row) {
         List<String> texts = StringRowJsonCodec.decode(row.value()).get(0);
         return new ReportedAlarm(
