@@ -19,8 +19,8 @@ final class SupportedXepTableGenerator {
                 [trestle.doap](trestle.doap) has the same list in machine-readable form (XEP-0453). Together, these specifications meet the
                 level "Advanced Server" in every category of the compliance suites (XEP-0479).
 
-                | Specification | Title | Version | Support | Since |
-                |---|---|---|---|---|
+                | Specification | Title | Version | Support |
+                |---|---|---|---|
                 """);
         features.stream()
                 .sorted(Comparator.comparing(ImplementedSpecification::number)
@@ -34,8 +34,7 @@ final class SupportedXepTableGenerator {
                         .append(feature.version())
                         .append(" | ")
                         .append(feature.state().name().toLowerCase(Locale.ROOT))
-                        .append(" | ")
-                        .append(feature.since())
+                       
                         .append(" |\n"));
         return text.toString();
     }
