@@ -290,7 +290,8 @@ final class ReferencePagesTest {
 
     @Test
     void tablesThatBackupsOmit() throws IOException {
-        GeneratedPage page = new GeneratedPage(Repository.file("xmpp-server/src/test/resources/backup-omissions.md"), "Tables that backups omit", """
+        GeneratedPage page = new GeneratedPage(
+                Repository.file("xmpp-server/src/test/resources/backup-omissions.md"), "Tables that backups omit", """
                 A backup contains every table of the replicated state except these. A restored cluster starts without
                 their rows, and a rollback leaves them unchanged.
                 """);

@@ -34,7 +34,6 @@ final class SupportedXepTableGenerator {
                         .append(feature.version())
                         .append(" | ")
                         .append(feature.state().name().toLowerCase(Locale.ROOT))
-                       
                         .append(" |\n"));
         return text.toString();
     }

@@ -19,14 +19,15 @@ import org.trestle.runtime.shell.BuildInfo;
 /**
  * Measures the pauses of real clients on the machines of {@code DesktopClientsIT}. Each cluster has a process with its own namespaces.
  * They run one after another, because a start needs all cores. Only the long waits with DNS records overlap with the other clusters.
+ *
+ * <p>Each cluster has its power losses, and then one crash. With only DNS records, each sample has its own cluster, which waits while the
+ * others are measured. The component takes part only in the setups that can serve it.
  */
 public final class ClientPauseBench {
     public static final String CONDITIONS =
             "Gajim {gajim}, Dino {dino} and a component with @xmpp/component that never pings are idle on one node, and have their default"
                     + " settings. A pause lasts from that node's fault until the client has resumed its session, or the component is"
-                    + " connected again. The clients are sent messages meanwhile. Each cluster has its power losses, and then one crash."
-                    + " With only DNS records, each sample has its own cluster, which waits while the others are measured."
-                    + " The component takes part only in the setups that can serve it."
+                    + " connected again. The clients are sent messages meanwhile."
                     + " The nodes have their default timeouts, and HAProxy and keepalived run the shipped examples.";
 
     /** The name of the result file that each process writes into its directory. */

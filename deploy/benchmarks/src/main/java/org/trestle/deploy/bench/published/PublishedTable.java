@@ -23,6 +23,9 @@ final class PublishedTable {
     private static String byServer(String section, Results results, List<String> servers) {
         StringBuilder text = new StringBuilder(head(servers, results::heading));
         for (Results.Row row : results.rows()) {
+            if (ThroughputEstimate.THREAD.matcher(row.unit()).matches()) {
+                continue; // The page about sizing shows the ceiling that follows from it.
+            }
             String label = row.title().equals(section) ? row.unit() : row.title() + ", " + row.unit();
             text.append(line(label, servers, row::summary));
         }

@@ -15,7 +15,7 @@ import org.trestle.deploy.bench.Results;
 final class ThroughputEstimate {
     private static final int NODES = 3;
     private static final List<Integer> CORES_PER_NODE = List.of(2, 4, 8);
-    private static final Pattern THREAD = Pattern.compile("saturated, busiest (.+), CPU µs/message");
+    static final Pattern THREAD = Pattern.compile("saturated, busiest (.+), CPU µs/message");
     private static final double MICROS_PER_SECOND = 1e6;
 
     /** @param rate messages per second */
