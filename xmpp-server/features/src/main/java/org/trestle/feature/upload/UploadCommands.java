@@ -205,9 +205,9 @@ public final class UploadCommands implements Subsystem {
     }
 
     private static String describe(UploadPolicy policy) {
-        return ByteSizeFormat.formatExactly(policy.fileBytes()) + " per file, "
-                + ByteSizeFormat.formatExactly(policy.accountBytes())
-                + " per account, " + ByteSizeFormat.formatExactly(policy.totalBytes()) + " in total, kept "
+        return ByteSizeFormat.format(policy.fileBytes()) + " per file, "
+                + ByteSizeFormat.format(policy.accountBytes())
+                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept "
                 + describeRetention(policy);
     }
 
