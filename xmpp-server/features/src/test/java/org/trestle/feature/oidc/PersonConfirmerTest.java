@@ -217,6 +217,8 @@ final class PersonConfirmerTest extends SignInFixture {
         signIn("s1");
         person("s1", "alice", "auditors");
         confirm();
+        assertNull(consoleRole(), "the loss of a role ends the login to the console");
+        signIn("s1");
         assertEquals(Operator.Role.AUDIT, consoleRole());
         person("s1", "alice");
         assertEquals(Outcome.SUSPENDED, confirm());
