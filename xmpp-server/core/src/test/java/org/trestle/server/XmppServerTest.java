@@ -103,6 +103,9 @@ final class XmppServerTest extends RealServers {
                 Wire first = Wire.client(clients(0), "alice", "a")) {
             for (int round = 0; round < 10; round++) {
                 try (Wire alice = Wire.client(clients(round % 2), "alice", "a")) {
+                    // The messages of a session whose client has not reacted yet are routed again when it ends.
+                    alice.send("<iq type='get' id='alive' to='trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                            .until("<iq[^>]* id=.alive.");
                     StringBuilder many = new StringBuilder();
                     for (int i = 0; i < 20; i++) {
                         many.append("<message to='alice@trestle.test/a' type='chat'><body>")
