@@ -150,7 +150,7 @@ public enum Defect {
     DEPARTURE_FOLLOWS_JOIN("RejoinRule"),
     /** A session keeps the contacts that were removed while it moved. */
     REMOVED_CONTACTS_FORGOTTEN(".*PictureRule"),
-    /** Connectors get no lease. Only the scenario with two instances finds this. */
+    /** Every connector is accepted without a lease. Only the scenario with two instances finds this. */
     NO_LEASE("OneActiveInstanceRule"),
     /** The stanzas of a replaced instance are delivered. Only that scenario finds this too. */
     NO_LEASE_FENCE("SuccessionRule"),

@@ -32,6 +32,7 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaCodec;
 import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.route.bus.Envelope;
 
 /**
@@ -217,7 +218,12 @@ public final class Patches {
             defect(Defect.DEPARTURE_FOLLOWS_JOIN, "ComponentPresenceTracker", "isAvailableAgain", to -> false),
             defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),
-            defect(Defect.NO_LEASE, "LeaseRequest", "read", NOTHING),
+            defect(
+                    Defect.NO_LEASE,
+                    "ConnectorLeases",
+                    "claim",
+                    claim -> CompletableFuture.completedFuture(ConnectorLeases.Verdict.GRANTED)),
+            defect(Defect.NO_LEASE, "Pools", "isLeased", session -> true),
             defect(Defect.NO_LEASE_FENCE, "LeaseFence", "discards", envelope -> false),
             defect(Defect.LEASE_FENCES_ACKNOWLEDGED, "Envelope", "mayBeAcknowledged", none -> false),
             defect(Defect.NO_LEASE_ERRORS, "OpenRequestTracker", "tick", NOTHING),
