@@ -81,7 +81,9 @@ public final class ConnectorHost implements NodeDialer, ClientLink.LoginListener
         Collections.rotate(nodes, world.random().nextInt(nodes.size()));
         KnownNodes known = new KnownNodes(
                 new KnownNodes.Configured(nodes, nodes, List.of(), null, null), new NodeList(List.of()), list -> {});
-        environment = new FailoverLink.Environment(new SystemTimers(host.control()), this, known, GIVE_UP_AFTER, name);
+        String instance = name.replace('.', '-'); // A lease request cannot name an instance with a dot.
+        environment =
+                new FailoverLink.Environment(new SystemTimers(host.control()), this, known, GIVE_UP_AFTER, instance);
     }
 
     public String name() {
