@@ -86,7 +86,7 @@ public final class StoreAlarms implements AlarmTracker.Source {
                     node,
                     "the store's disk has " + ByteSizeFormat.format(health.freeBytes())
                             + " free, and the store stops growing at "
-                            + ByteSizeFormat.formatExactly(limits.reserveBytes())
+                            + ByteSizeFormat.format(limits.reserveBytes())
                             + consequence,
                     "enlarge the disk, or shorten the retention with \"xmpp store limits --retention DAYS\""));
         } else if (limits.totalBytes() > 0 && health.usedBytes() >= WARNING_SHARE * limits.totalBytes()) {
@@ -95,7 +95,7 @@ public final class StoreAlarms implements AlarmTracker.Source {
                             STORE_FULL,
                             node,
                             "the store uses " + ByteSizeFormat.format(health.usedBytes()) + " of its limit of "
-                                    + ByteSizeFormat.formatExactly(limits.totalBytes()) + consequence,
+                                    + ByteSizeFormat.format(limits.totalBytes()) + consequence,
                             "raise the limit with \"xmpp store limits --total SIZE\", or shorten the retention with \"xmpp store limits --retention DAYS\""));
         }
         return alarms;

@@ -275,8 +275,8 @@ public final class StoreBackup implements BackupSection {
                         limits.fileRetentionDays())
                 .save(cluster.tables()));
         return List.of("the restored store takes " + ByteSizeFormat.format(used)
-                + ", so its total limit was raised from " + ByteSizeFormat.formatExactly(limits.totalBytes()) + " to "
-                + ByteSizeFormat.formatExactly(raised) + " (\"xmpp store limits\")");
+                + ", so its total limit was raised from " + ByteSizeFormat.format(limits.totalBytes()) + " to "
+                + ByteSizeFormat.format(raised) + " (\"xmpp store limits\")");
     }
 
     @Override

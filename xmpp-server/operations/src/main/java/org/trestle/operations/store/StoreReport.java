@@ -73,17 +73,9 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     OutputSchema.TEXT,
                     limits -> limits.retentionDays() == 0 ? "unlimited" : Plurals.count(limits.retentionDays(), "day"))
             .with("retentionDays", OutputSchema.NUMBER, StoreLimits::retentionDays)
-            .with(
-                    "One archive",
-                    "archive",
-                    OutputSchema.TEXT,
-                    limits -> ByteSizeFormat.formatExactly(limits.archiveBytes()))
+            .with("One archive", "archive", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.archiveBytes()))
             .with("archiveBytes", OutputSchema.NUMBER, StoreLimits::archiveBytes)
-            .with(
-                    "One profile",
-                    "profile",
-                    OutputSchema.TEXT,
-                    limits -> ByteSizeFormat.formatExactly(limits.keyedBytes()))
+            .with("One profile", "profile", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.keyedBytes()))
             .with("profileBytes", OutputSchema.NUMBER, StoreLimits::keyedBytes)
             .with(
                     "Whole store",
@@ -91,13 +83,9 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     OutputSchema.TEXT,
                     limits -> limits.totalBytes() == 0
                             ? "limited by the disk"
-                            : ByteSizeFormat.formatExactly(limits.totalBytes()))
+                            : ByteSizeFormat.format(limits.totalBytes()))
             .with("totalBytes", OutputSchema.NUMBER, StoreLimits::totalBytes)
-            .with(
-                    "Disk reserve",
-                    "reserve",
-                    OutputSchema.TEXT,
-                    limits -> ByteSizeFormat.formatExactly(limits.reserveBytes()))
+            .with("Disk reserve", "reserve", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.reserveBytes()))
             .with("reserveBytes", OutputSchema.NUMBER, StoreLimits::reserveBytes);
 
     private String summary() {
