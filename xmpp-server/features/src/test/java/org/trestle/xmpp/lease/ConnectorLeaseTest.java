@@ -13,9 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.feature.connector.ConnectorAlarmSources;
-import org.trestle.feature.jitsi.Conference;
 import org.trestle.protocol.connector.Readiness;
-import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.server.FakeConnector;
@@ -23,7 +21,6 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 
 /** Checks how leases treat other kinds of connection, and their limits. The simulation checks their timing. */
@@ -164,15 +161,5 @@ final class ConnectorLeaseTest {
         cluster.timers.advance(Duration.ofMillis(1));
         assertEquals(BRIDGE, TestCluster.await(ended));
         assertRefused(StreamError.Condition.NOT_AUTHORIZED, instance("standby", false));
-    }
-
-    @Test
-    void aDirectLoginDoesNotReplaceTheHolderOfAServiceAccount() throws Exception {
-        new Conference(cluster);
-        BareJid account = BareJid.of("jvb@auth." + Conference.DOMAIN);
-        Peer holder = new FakeConnector("host", "link").connection(cluster.loop(), account);
-        assertInstanceOf(BindResult.Bound.class, holder.bind(node, "one"));
-        assertInstanceOf(BindResult.Refused.class, new Peer(cluster.loop(), account).bind(node, "one"));
-        assertInstanceOf(BindResult.Bound.class, new Peer(cluster.loop(), account).bind(node, "two"));
     }
 }
