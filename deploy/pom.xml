@@ -210,6 +210,21 @@
               </arguments>
             </configuration>
           </execution>
+          <!-- The assembly only adds files, and a JAR that is no longer shipped would stay on the class path and in the package. -->
+          <execution>
+            <id>remove-outdated-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-c</argument>
+                <argument>cmp -s ../pom.xml target/built-with.xml || { rm -rf target/trestle/lib &amp;&amp; cp ../pom.xml target/built-with.xml; }</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <id>debian-revision</id>
             <phase>prepare-package</phase>
