@@ -27,12 +27,19 @@
     <module>xmpp-server/net</module>
     <module>xmpp-server/store</module>
     <module>xmpp-server/runtime</module>
-    <module>xmpp-server/edge</module>
-    <module>xmpp-server/bridge</module>
+    <module>xmpp-server/connector</module>
+    <module>xmpp-server/extensions/call-bridge</module>
+    <module>xmpp-server/extensions/edge-proxy</module>
     <module>xmpp-server/core</module>
     <module>xmpp-server/admin</module>
-    <module>xmpp-server/features</module>
-    <module>xmpp-server/migration</module>
+    <module>xmpp-server/services</module>
+    <module>xmpp-server/extensions/chat</module>
+    <module>xmpp-server/extensions/calls</module>
+    <module>xmpp-server/extensions/federation</module>
+    <module>xmpp-server/extensions/jitsi</module>
+    <module>xmpp-server/extensions/identity</module>
+    <module>xmpp-server/extensions/edge</module>
+    <module>xmpp-server/extensions/migration</module>
     <module>xmpp-server/operations</module>
     <module>xmpp-server</module>
     <module>deploy/fault-histories</module>
@@ -240,19 +247,24 @@
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
-        <artifactId>edge</artifactId>
+        <artifactId>connector</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
-        <artifactId>edge</artifactId>
+        <artifactId>call-bridge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>edge-proxy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>edge-proxy</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>org.trestle</groupId>
-        <artifactId>bridge</artifactId>
-        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
@@ -278,14 +290,74 @@
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
-        <artifactId>features</artifactId>
+        <artifactId>services</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>
-        <artifactId>features</artifactId>
+        <artifactId>services</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>chat</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>chat</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>calls</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>calls</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>federation</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>federation</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>jitsi</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>jitsi</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>identity</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>identity</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>edge</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>

@@ -43,11 +43,15 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>edge</artifactId>
+      <artifactId>edge-proxy</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>bridge</artifactId>
+      <artifactId>connector</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>call-bridge</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
@@ -59,7 +63,31 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>features</artifactId>
+      <artifactId>services</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>chat</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>calls</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>federation</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>jitsi</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>identity</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>edge</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
@@ -127,7 +155,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>edge</artifactId>
+      <artifactId>edge-proxy</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -145,7 +173,37 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>features</artifactId>
+      <artifactId>services</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>chat</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>calls</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>federation</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>jitsi</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>identity</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -48,7 +48,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>edge</artifactId>
+      <artifactId>edge-proxy</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
@@ -60,7 +60,23 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>features</artifactId>
+      <artifactId>services</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>chat</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>calls</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>federation</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>edge</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -151,7 +167,35 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>features</artifactId>
+      <artifactId>jitsi</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>identity</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>services</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>chat</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>calls</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>jitsi</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

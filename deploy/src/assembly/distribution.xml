@@ -103,12 +103,17 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>../xmpp-server/edge/target/edge.libraries</source>
+      <source>../xmpp-server/extensions/edge-proxy/target/edge-proxy.libraries</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>../xmpp-server/bridge/target/bridge.libraries</source>
+      <source>../xmpp-server/extensions/call-bridge/target/call-bridge.libraries</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>../xmpp-server/connector/target/connector.libraries</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
     </file>

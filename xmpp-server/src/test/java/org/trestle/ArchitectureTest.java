@@ -15,7 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -97,12 +100,19 @@ final class ArchitectureTest {
         "xmpp-server/net, net",
         "xmpp-server/store, store",
         "xmpp-server/runtime, runtime",
-        "xmpp-server/edge, edge",
-        "xmpp-server/bridge, bridge",
+        "xmpp-server/connector, bridge.connector bridge.link bridge.http",
         "xmpp-server/core, xmpp server",
         "xmpp-server/admin, admin",
-        "xmpp-server/features, feature",
-        "xmpp-server/migration, migration",
+        "xmpp-server/services, feature",
+        "xmpp-server/extensions/chat, feature",
+        "xmpp-server/extensions/federation, feature.federation feature.gateway",
+        "xmpp-server/extensions/calls, feature.calls feature.apiv1",
+        "xmpp-server/extensions/call-bridge, bridge",
+        "xmpp-server/extensions/jitsi, feature.jitsi",
+        "xmpp-server/extensions/identity, feature.ldap feature.oidc",
+        "xmpp-server/extensions/edge, feature.edge",
+        "xmpp-server/extensions/edge-proxy, edge",
+        "xmpp-server/extensions/migration, migration",
         "xmpp-server/operations, operations",
         "xmpp-server, node"
     })
@@ -111,6 +121,17 @@ final class ArchitectureTest {
                 "are in " + module,
                 type -> type.getSource().orElseThrow().getUri().getPath().contains("/" + module + "/target/"));
         rules.holds(classes().that(inModule).should().resideInAnyPackage(packages(roots)));
+    }
+
+    @Test
+    void noPackageSpansModules() throws IOException {
+        Map<String, Set<String>> modules = new TreeMap<>();
+        for (Path file : Repository.javaFiles("src/main")) {
+            String[] path = file.getParent().toString().split("/src/main/java/");
+            modules.computeIfAbsent(path[1], name -> new TreeSet<>()).add(path[0]);
+        }
+        modules.values().removeIf(each -> each.size() == 1);
+        assertEquals(Map.of(), modules);
     }
 
     @Test

@@ -40,6 +40,7 @@ public final class TestTables {
                             "of-account.revocations",
                             "of-account.device-passwords",
                             "of-account.guest-bridge",
+                            "of-account.guest-request",
                             "bridge-calls",
                             "bridge-placements",
                             "bridge-homes"),

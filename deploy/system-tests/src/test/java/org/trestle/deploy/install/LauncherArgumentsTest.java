@@ -206,7 +206,9 @@ final class LauncherArgumentsTest {
         Path mode = Files.writeString(home.resolve("overcommit"), overcommit + "\n");
         Path launcher = home.resolve("bin/trestle");
         executable(launcher, Files.readString(launcher).replace("/proc/sys/vm/overcommit_memory", mode.toString()));
-        Files.writeString(Files.createDirectory(home.resolve("lib")).resolve("bridge.libraries"), "./netty.jar");
+        Path lib = Files.createDirectory(home.resolve("lib"));
+        Files.writeString(lib.resolve("call-bridge.libraries"), "./netty.jar");
+        Files.writeString(lib.resolve("connector.libraries"), "./netty.jar");
 
         assertEquals(
                 forks, javaArguments(service, "--config", "x").contains("-Djdk.lang.Process.launchMechanism=FORK"));

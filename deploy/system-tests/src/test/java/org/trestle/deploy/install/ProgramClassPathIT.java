@@ -27,22 +27,27 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The launcher starts the edge and the call bridge with everything that they use, and without the server. */
+/** The launcher starts the edge, the call bridge and the connector with everything that they use, and without the server. */
 @Timeout(120)
 @Tag("system")
 final class ProgramClassPathIT {
     private static final Pattern SERVER_JAR = Pattern.compile(
-            "(core|store|admin|features|operations)\\.jar|(atomix|kryo|sqlite|postgresql|s3|sshd|unboundid|acme4j)-.*");
+            "(core|store|admin|services|chat|federation|calls|jitsi|identity|edge|migration|operations)\\.jar"
+                    + "|(atomix|kryo|sqlite|postgresql|s3|sshd|unboundid|acme4j)-.*");
     private static final Pattern MODULE_JAR = Pattern.compile("[a-z-]+\\.jar");
 
     @ParameterizedTest
-    @CsvSource({"edge, EdgeMain, bridge.jar", "bridge, BridgeMain, edge.jar"})
-    void hasOnlyItsOwnLibraries(String program, String main, String otherProgram) throws Exception {
+    @CsvSource({
+        "edge, EdgeMain, (call-bridge|connector).jar",
+        "bridge, BridgeMain, edge-proxy.jar",
+        "connector, ConnectorMain, (call-bridge|edge-proxy).jar"
+    })
+    void hasOnlyItsOwnLibraries(String program, String main, String otherPrograms) throws Exception {
         List<Path> classPath = classPath(program);
         for (Path jar : classPath) {
             String name = jar.getFileName().toString();
             assertTrue(Files.isRegularFile(jar), jar + " is missing");
-            assertTrue(!SERVER_JAR.matcher(name).matches() && !name.equals(otherProgram), program + " has " + name);
+            assertTrue(!SERVER_JAR.matcher(name).matches() && !name.matches(otherPrograms), program + " has " + name);
         }
         assertEquals(Set.of(), missingClasses("org.trestle.node." + main, classPath));
     }
