@@ -120,7 +120,8 @@
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. The XML reports have only that of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <enableOutErrElements>false</enableOutErrElements>
-    <!-- With more test JVMs than cores, tests miss their deadlines because of each other. -->
+    <!-- With more test JVMs than cores, tests miss their deadlines because of each other. A module with few tests sets 1,
+         because a second JVM would take longer to warm up than it saves. -->
     <test.forks>1C</test.forks>
     <it.forks>${test.forks}</it.forks>
     <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
@@ -873,8 +874,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.plugin.version}</version>
         <configuration>
-          <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. -->
-          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
+          <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. Each loads thousands of classes, so it also
+               avoids the full collections for a growing metaspace, and leaves the verification of bytecode to the integration tests. -->
+          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djava.net.preferIPv4Stack=true</argLine>
           <!-- Without a locale, Java can represent only ASCII in the names of files. The launcher sets the same one. -->
           <environmentVariables>
             <LC_ALL>C.UTF-8</LC_ALL>

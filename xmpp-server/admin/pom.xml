@@ -13,6 +13,10 @@
   <name>Trestle: admin</name>
   <description>SSH, HTTPS, the web pages, and the interfaces through which a capability registers itself.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

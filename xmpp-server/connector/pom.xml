@@ -13,6 +13,10 @@
   <name>Trestle: connector</name>
   <description>The connector, which keeps a component connected while nodes fail, and its link to the cluster.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,10 @@
   <name>Trestle: protocol</name>
   <description>JIDs, XML, stanzas, forms, JSON and the call protocol, without sockets.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,10 @@
   <name>Trestle: call-bridge</name>
   <description>The call bridge, which hosts calls in browsers.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,10 @@
   <name>Trestle: calls</name>
   <description>Spaces and calls in browsers, and the API of Cisco Meeting Server.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,10 @@
   <name>Trestle: edge-proxy</name>
   <description>The edge proxy, which runs in the DMZ.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,10 @@
   <name>Trestle: edge</name>
   <description>A node's support for edge proxies.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

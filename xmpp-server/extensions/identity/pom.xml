@@ -13,6 +13,10 @@
   <name>Trestle: identity</name>
   <description>Accounts from LDAP, and single sign-on.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

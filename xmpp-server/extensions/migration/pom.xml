@@ -13,6 +13,10 @@
   <name>Trestle: migration</name>
   <description>Imports from Prosody, ejabberd and XEP-0227 files, and exports to XEP-0227.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>
