@@ -32,7 +32,7 @@ public final class BackupMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that only the command's result is printed.
         }
-        List<String> arguments = new ArrayList<>(Programs.decodeArguments(typed));
+        List<String> arguments = new ArrayList<>(List.of(typed));
         arguments.add(0, "backup");
         arguments.removeIf(word -> word.startsWith("--node="));
         // Every console command accepts --node. This command needs no node, so it ignores the option.

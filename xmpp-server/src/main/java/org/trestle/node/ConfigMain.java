@@ -46,7 +46,7 @@ public final class ConfigMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that only the command's result is printed.
         }
-        System.exit(run(Programs.decodeArguments(typed), Programs.utf8(FileDescriptor.out)));
+        System.exit(run(List.of(typed), Programs.utf8(FileDescriptor.out)));
     }
 
     static int run(List<String> typed, PrintStream out) throws IOException {

@@ -25,8 +25,7 @@ public final class DataMain {
     private DataMain() {}
 
     public static void main(String[] words) {
-        System.exit(run(
-                Programs.decodeArguments(words), Programs.utf8(FileDescriptor.out), Programs.utf8(FileDescriptor.err)));
+        System.exit(run(List.of(words), Programs.utf8(FileDescriptor.out), Programs.utf8(FileDescriptor.err)));
     }
 
     static int run(List<String> words, PrintStream out, PrintStream err) {

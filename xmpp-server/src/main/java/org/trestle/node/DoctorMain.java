@@ -54,7 +54,7 @@ public final class DoctorMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Logging is off, so that the output begins with the diagnosis.
         }
-        System.exit(run(Programs.decodeArguments(args), Programs.utf8(FileDescriptor.out)));
+        System.exit(run(List.of(args), Programs.utf8(FileDescriptor.out)));
     }
 
     static int run(List<String> args, PrintStream out) throws IOException {

@@ -32,7 +32,7 @@ public final class ProbeMain {
             root.setLevel(Level.OFF); // Suppress log output, so that the output begins with the probe's result.
         }
         HostTrustStore.install();
-        System.exit(run(Programs.decodeArguments(args), Programs.utf8(FileDescriptor.out)));
+        System.exit(run(List.of(args), Programs.utf8(FileDescriptor.out)));
     }
 
     static int run(List<String> args, PrintStream out) throws IOException {

@@ -36,7 +36,7 @@ public final class RestartMain {
         }
         List<String> words = new ArrayList<>(List.of("node"));
         String data = null;
-        List<String> arguments = Programs.decodeArguments(typed);
+        List<String> arguments = List.of(typed);
         for (int i = 0; i < arguments.size(); i++) {
             String word = arguments.get(i);
             if (word.startsWith(NODE + "=")) {

@@ -97,11 +97,12 @@ final class LocaleTest {
         line.addAll(locale);
         line.addAll(words);
         // The node may still write its log while a command answers.
-        String output = words.get(0).equals(Main.class.getName()) ? "log" : "output";
+        boolean isNode = words.get(0).equals(Main.class.getName());
+        String output = isNode ? "log" : "output";
         ProcessBuilder builder = new ProcessBuilder(line)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(output).toFile());
-        builder.environment().put("LC_ALL", "C");
+        builder.environment().put("LC_ALL", isNode ? "C" : "C.UTF-8");
         return builder.start();
     }
 

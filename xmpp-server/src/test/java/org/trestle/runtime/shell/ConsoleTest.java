@@ -26,8 +26,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.protocol.json.Json;
 
 /** Tests the console client, running as a separate process, against the console server. */
@@ -158,10 +156,17 @@ final class ConsoleTest {
         };
     }
 
-    /** Containers, cron and systemd use the C locale, in which Java supports only ASCII. */
-    @ParameterizedTest
-    @ValueSource(strings = {"C", "C.UTF-8"})
-    void unicodeArgumentsArriveInEveryLocale(String locale) throws Exception {
+    /** Without the launcher's locale, Java cannot decode the argument, which must not reach the node as another text. */
+    @Test
+    void refusesAnArgumentThatJavaCannotDecode() throws Exception {
+        Run run = typeIn(Map.of("LC_ALL", "C"), "xmpp", "user", "add", "jürgen@example.com");
+        assertEquals(1, run.exit());
+        assertTrue(run.err().startsWith("xmpp: argument 3 after xmpp is not valid UTF-8;"), run.err());
+    }
+
+    @Test
+    void unicodeArgumentsArriveInTheLaunchersLocale() throws Exception {
+        String locale = "C.UTF-8";
         Files.writeString(directory.resolve("müller.csv"), "1234567");
         Files.createDirectory(directory.resolve("grün"));
         try (ConsoleServer server = ConsoleServer.open(directory.resolve("grün"), 2, (invocation, terminal) -> {

@@ -111,6 +111,7 @@ final class ReleaseIT {
             assertTrue(Files.exists(bundle.resolve("rootfs/usr/share").resolve(file)), file);
         }
         assertTrue(Files.exists(bundle.resolve("rootfs/opt/trestle/share/doc/trestle/netty/META-INF/NOTICE.txt")));
+        assertTrue(Files.exists(bundle.resolve("rootfs/usr/lib/locale/C.utf8/LC_CTYPE")), "the locale of the launcher");
         // Imitate a container engine: there is no terminal, and a new volume gets the owner of its directory in the
         // image.
         Path settings = bundle.resolve("config.json");

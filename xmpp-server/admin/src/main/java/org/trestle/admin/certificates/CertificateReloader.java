@@ -20,7 +20,6 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.pki.FileChangeDetector;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
-import org.trestle.runtime.shell.Utf8Input;
 
 /**
  * Reloads certificates when their files change, when the time is corrected, and once a day. The daily run regenerates a self-signed certificate
@@ -109,11 +108,9 @@ public final class CertificateReloader implements AutoCloseable {
         Stream.of(state.certificate(), state.turn().certificate())
                 .filter(Objects::nonNull)
                 .flatMap(installed -> installed.sources().stream())
-                .map(Utf8Input::path)
+                .map(Path::of)
                 .forEach(files::add);
-        state.domainFiles()
-                .values()
-                .forEach(each -> each.stream().map(Utf8Input::path).forEach(files::add));
+        state.domainFiles().values().forEach(each -> each.stream().map(Path::of).forEach(files::add));
         return files;
     }
 

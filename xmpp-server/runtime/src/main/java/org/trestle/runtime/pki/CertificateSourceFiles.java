@@ -2,6 +2,7 @@ package org.trestle.runtime.pki;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,7 +11,6 @@ import java.util.Objects;
 import org.trestle.net.ServerIdentity;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.settings.LocalNodeSettings;
-import org.trestle.runtime.shell.Utf8Input;
 
 /**
  * The current content of the key file, certificate file and optional CA bundle that an operator passed to an install
@@ -42,7 +42,7 @@ public record CertificateSourceFiles(List<PkiFile> files) {
 
     private static boolean isReadable(String path, byte[] content) {
         try {
-            return Arrays.equals(Files.readAllBytes(Utf8Input.path(path)), content);
+            return Arrays.equals(Files.readAllBytes(Path.of(path)), content);
         } catch (IOException unreadable) {
             return false;
         }
@@ -53,13 +53,13 @@ public record CertificateSourceFiles(List<PkiFile> files) {
      * installation.
      */
     public static boolean allExist(List<String> sources) {
-        return !sources.isEmpty() && sources.stream().noneMatch(source -> Files.notExists(Utf8Input.path(source)));
+        return !sources.isEmpty() && sources.stream().noneMatch(source -> Files.notExists(Path.of(source)));
     }
 
     public static CertificateSourceFiles read(List<String> sources) throws PkiException {
         List<PkiFile> files = new ArrayList<>();
         for (String source : sources) {
-            files.add(PkiFile.of(Utf8Input.path(source)));
+            files.add(PkiFile.of(Path.of(source)));
         }
         return new CertificateSourceFiles(files);
     }

@@ -3,7 +3,6 @@ package org.trestle.runtime.process;
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
@@ -19,7 +18,6 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.log.LogOutputs;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.logs.Logs;
-import org.trestle.runtime.shell.Utf8Input;
 
 /** The parts that all entry points share: arguments, standard streams and the exit code. */
 public final class Programs {
@@ -75,9 +73,7 @@ public final class Programs {
         onStop(() -> {}); // A signal can arrive before the service has registered its own task.
         ByteArrayOutputStream reason = new ByteArrayOutputStream();
         int exitCode = runOrFail(() -> service.run(
-                decodeArguments(words),
-                utf8(FileDescriptor.out),
-                new PrintStream(reason, true, StandardCharsets.UTF_8)));
+                List.of(words), utf8(FileDescriptor.out), new PrintStream(reason, true, StandardCharsets.UTF_8)));
         if (reason.size() > 0) {
             LogOutputs.flush(); // The reason must be the last line.
             CompletableFuture.runAsync(
@@ -114,15 +110,6 @@ public final class Programs {
         } catch (RuntimeException | Error internalError) {
             log.error("exiting because of an internal error", internalError);
             return 1;
-        }
-    }
-
-    /** Returns the command-line arguments, decoded independently of the locale. */
-    public static List<String> decodeArguments(String[] words) {
-        try {
-            return Utf8Input.words(words);
-        } catch (IOException exception) {
-            return List.of(words);
         }
     }
 

@@ -35,6 +35,9 @@ public final class CommandLineClient {
     private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String UNREACHABLE = "unreachable";
 
+    /** Java puts this character in place of bytes that are invalid in the locale, which the launcher sets to C.UTF-8. */
+    private static final char REPLACEMENT_CHARACTER = '\uFFFD';
+
     /** The option of a status command for monitoring systems; see {@code CheckResult}. */
     static final String CHECK_OPTION = "--check";
 
@@ -97,7 +100,7 @@ public final class CommandLineClient {
     public static void main(String[] arguments) throws IOException {
         String program = arguments.length == 0 ? "trestle" : arguments[0];
         CommandLineClient client = new CommandLineClient(program);
-        List<String> commandLine = Utf8Input.words(arguments);
+        List<String> commandLine = new ArrayList<>(List.of(arguments));
         int exit = client.run(commandLine.subList(Math.min(1, commandLine.size()), commandLine.size()));
         // Nothing is left to clean up, so the program calls halt() and not exit(), which saves the time of a JVM
         // shutdown.
@@ -125,12 +128,14 @@ public final class CommandLineClient {
         String directory = DataDirectoryLocator.find();
         for (int i = 0; i < commandLine.size(); i++) {
             String word = commandLine.get(i);
-            if (!Utf8Input.isValid(word)) {
-                return fail("argument "
-                        .concat(Integer.toString(i + 1))
-                        .concat(" after ")
-                        .concat(program)
-                        .concat(" is not valid UTF-8; set the terminal or the script to UTF-8"));
+            if (word.indexOf(REPLACEMENT_CHARACTER) >= 0) {
+                return fail(
+                        "argument "
+                                .concat(Integer.toString(i + 1))
+                                .concat(" after ")
+                                .concat(program)
+                                .concat(
+                                        " is not valid UTF-8; set the terminal or the script to UTF-8, and check that the host has the locale C.UTF-8"));
             }
             if (word.equals("--")) {
                 break;
@@ -162,7 +167,7 @@ public final class CommandLineClient {
                 && !commandLine.contains("--help")) {
             return withAllJars("manual", commandLine, "the manual is missing");
         }
-        return run(Utf8Input.path(directory).toAbsolutePath().normalize(), commandLine);
+        return run(Path.of(directory).toAbsolutePath().normalize(), commandLine);
     }
 
     private int run(Path directory, List<String> commandLine) throws IOException {
@@ -357,15 +362,15 @@ public final class CommandLineClient {
             throw new TerminalException("nothing was typed");
         }
         String text = new String(line);
-        if (!Utf8Input.isValid(text)) {
+        if (text.indexOf(REPLACEMENT_CHARACTER) >= 0) {
             throw new TerminalException("the input is not valid UTF-8; set the terminal to UTF-8");
         }
         return utf8(text);
     }
 
-    private static byte[] variable(String name) throws IOException, TerminalException {
-        String value = Utf8Input.variable(name);
-        if (value == null) {
+    private static byte[] variable(String name) throws TerminalException {
+        String value = System.getenv(name);
+        if (value == null || value.isEmpty()) {
             throw new TerminalException(
                     "the variable ".concat(name).concat(" is not set; sudo passes it on only with --preserve-env"));
         }

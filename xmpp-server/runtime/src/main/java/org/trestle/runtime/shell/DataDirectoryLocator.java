@@ -24,8 +24,8 @@ public final class DataDirectoryLocator {
 
     /** Returns the data directory for a command without {@code --node}. */
     public static String find() throws IOException {
-        String named = Utf8Input.variable("TRESTLE_NODE");
-        if (named != null) {
+        String named = System.getenv("TRESTLE_NODE");
+        if (named != null && !named.isEmpty()) {
             return named;
         }
         Path link = Path.of(RUNTIME_DIRECTORY, LINK);

@@ -27,7 +27,7 @@ final class OperatorFileReader {
             if (name.equals("-")) {
                 content = System.in.readNBytes(ConsoleFrames.MAX_FRAME_BYTES + 1);
             } else {
-                Path path = Utf8Input.path(name);
+                Path path = Path.of(name);
                 if (Files.isDirectory(path)) {
                     throw new TerminalException(name.concat(" is a directory, not a file"));
                 }
@@ -55,7 +55,7 @@ final class OperatorFileReader {
      * not a directory.
      */
     static byte[] list(String name) throws TerminalException {
-        Path path = Utf8Input.path(name);
+        Path path = Path.of(name);
         if (!Files.isDirectory(path)) {
             return new byte[] {'/'};
         }
@@ -86,7 +86,7 @@ final class OperatorFileReader {
 
     /** Returns a chunk of a file that may be large, or an empty array at the end of the file. */
     static byte[] chunk(String name, long from) throws TerminalException {
-        Path path = Utf8Input.path(name);
+        Path path = Path.of(name);
         if (Files.isDirectory(path)) {
             throw new TerminalException(name.concat(" is a directory, not a file"));
         }

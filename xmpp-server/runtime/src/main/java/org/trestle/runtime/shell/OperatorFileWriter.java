@@ -35,7 +35,7 @@ final class OperatorFileWriter {
     }
 
     static OperatorFileWriter open(String name, boolean replace) throws TerminalException {
-        Path target = Utf8Input.path(name);
+        Path target = Path.of(name);
         if (Files.isDirectory(target)) {
             throw new TerminalException(name.concat(" is a directory, not a file"));
         }
@@ -91,7 +91,7 @@ final class OperatorFileWriter {
             channel.force(true);
             channel.close();
             Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            return Utf8Input.name(target);
+            return target.toAbsolutePath().toString();
         } catch (IOException unwritable) {
             throw new TerminalException(writeFailure(name, unwritable), unwritable);
         }

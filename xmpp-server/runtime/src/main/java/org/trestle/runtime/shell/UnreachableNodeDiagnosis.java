@@ -81,7 +81,7 @@ final class UnreachableNodeDiagnosis {
                 int name = line.indexOf(" /");
                 if (name >= 0
                         && line.endsWith("/".concat(socket.getFileName().toString()))
-                        && isInSameDirectory(socket, Utf8Input.path(line.substring(name + 1)))) {
+                        && isInSameDirectory(socket, Path.of(line.substring(name + 1)))) {
                     return true;
                 }
             }
