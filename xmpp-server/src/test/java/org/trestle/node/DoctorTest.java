@@ -48,6 +48,7 @@ import org.trestle.turn.probe.RelayProbeResult.Outcome;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * The doctor's first line names each problem that operators of the legacy product had to find with three consoles and a
@@ -310,7 +311,7 @@ final class DoctorTest {
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS)
                 .secret();
-        LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli);
+        LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli, UserEventListener.NONE);
         HandshakeResult verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
         journal.ofComponents()
                 .refused(

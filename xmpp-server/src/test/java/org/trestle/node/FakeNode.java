@@ -198,7 +198,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
             new KeyDerivation(random, 1, 16),
             InstantSource.system(),
             ServedDomains.only(new ClusterWideSettingsStore(tables)::domainNames)
-                    .withPrimary(new ClusterWideSettingsStore(tables)::domain));
+                    .withPrimary(new ClusterWideSettingsStore(tables)::domain),
+            new DeletedAccountTombstones(tables));
     private final OperatorAccountStore operators = new OperatorAccountStore(tables, new KeyDerivation(random, 1, 16));
     private final Path data;
     private final PkiDirectory files;
@@ -347,7 +348,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         cluster,
                         settings(),
                         callBridges,
-                        new LoginJournal(Runnable::run, System::currentTimeMillis),
+                        new LoginJournal(Runnable::run, System::currentTimeMillis, UserEventListener.NONE),
                         new BridgeLoginRecoveryTracker(callBridges, directory, Instant::now),
                         zones.resolver(() -> changes.current().dns()),
                         new ClusterQuery(cluster),
@@ -428,7 +429,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     /** Creates the session query of one node, with some refused logins on the second node. */
     private SessionQuery sessionQuery(NodeRpc node, Stream<ConnectedPeerInfo> online) {
         LoginJournal journal = new LoginJournal(
-                Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli());
+                Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli(), UserEventListener.NONE);
         if (node.equals(second)) {
             InetSocketAddress peer = new InetSocketAddress("10.61.7.9", 4000);
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");

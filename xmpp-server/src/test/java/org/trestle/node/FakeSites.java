@@ -87,7 +87,7 @@ final class FakeSites implements SiteRecovery {
                     plain.lastHeard(),
                     false,
                     placement,
-                    roundTrip));
+                    roundTrip, null, null));
             node.tables.commit(Sites.record(Change.of(), plain.id(), placement).build());
         }
         show(peers);

@@ -57,6 +57,8 @@ final class TestClusterStatuses {
                     peer.lastHeard(),
                     false,
                     placement,
+                    null,
+                    null,
                     null));
         }
         node.status = new ClusterStatus(

@@ -74,62 +74,7 @@ public record ClusterStatus(
             @Nullable DialFailure dialFailure,
             @Nullable String stuckThread) {
 
-        /** Creates a member that has no stuck thread. */
-        public Peer(
-                NodeId id,
-                String name,
-                NodeAddress cluster,
-                NodeAddress client,
-                boolean voting,
-                boolean up,
-                @Nullable Duration lastHeard,
-                boolean diskStalled,
-                Placement placement,
-                @Nullable Duration roundTrip,
-                @Nullable DialFailure dialFailure) {
-            this(
-                    id,
-                    name,
-                    cluster,
-                    client,
-                    voting,
-                    up,
-                    lastHeard,
-                    diskStalled,
-                    placement,
-                    roundTrip,
-                    dialFailure,
-                    null);
-        }
-        /** Creates a member to which no connection has failed. */
-        public Peer(
-                NodeId id,
-                String name,
-                NodeAddress cluster,
-                NodeAddress client,
-                boolean voting,
-                boolean up,
-                @Nullable Duration lastHeard,
-                boolean diskStalled,
-                Placement placement,
-                @Nullable Duration roundTrip) {
-            this(id, name, cluster, client, voting, up, lastHeard, diskStalled, placement, roundTrip, null);
-        }
-
-        /** Creates a member that has no site label and is no witness. */
-        public Peer(
-                NodeId id,
-                String name,
-                NodeAddress cluster,
-                NodeAddress client,
-                boolean voting,
-                boolean up,
-                @Nullable Duration lastHeard,
-                boolean diskStalled) {
-            this(id, name, cluster, client, voting, up, lastHeard, diskStalled, Placement.NONE, null);
-        }
-
-        /** Creates a member whose disk works. */
+        /** Creates a member without a placement, a round-trip time or a known problem. */
         public Peer(
                 NodeId id,
                 String name,
@@ -138,7 +83,7 @@ public record ClusterStatus(
                 boolean voting,
                 boolean up,
                 @Nullable Duration lastHeard) {
-            this(id, name, cluster, client, voting, up, lastHeard, false);
+            this(id, name, cluster, client, voting, up, lastHeard, false, Placement.NONE, null, null, null);
         }
     }
 

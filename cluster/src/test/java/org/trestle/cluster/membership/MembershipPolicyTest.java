@@ -47,7 +47,18 @@ final class MembershipPolicyTest {
     @Test
     void theLastServerCannotLeaveItsClusterToAWitness() {
         Peer witness = new Peer(
-                id(2), "n2", address(2), address(2), true, true, Duration.ZERO, false, new Placement("", true), null);
+                id(2),
+                "n2",
+                address(2),
+                address(2),
+                true,
+                true,
+                Duration.ZERO,
+                false,
+                new Placement("", true),
+                null,
+                null,
+                null);
         List<Peer> peers = List.of(peer(1, true), witness);
         assertTrue(MembershipPolicy.leave(peers, id(1), true).contains("Remove the witness first"));
         assertNull(MembershipPolicy.leave(peers, id(2), false));

@@ -52,14 +52,11 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final ReplacedPasswordStore replacedPasswords;
     private final AccountUpdates updates;
 
-    /** @param domains the domains in which accounts may be added */
-    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock, ServedDomains domains) {
-        this(tables, derivation, clock, domains, new DeletedAccountTombstones(tables));
-    }
-
     /**
      * Creates the store. {@code deletedNames} removes the rights that a deleted account has left behind, such as room
      * affiliations, before its name is used again.
+     *
+     * @param domains the domains in which accounts may be added
      */
     public ReplicatedAccountStore(
             Tables tables,

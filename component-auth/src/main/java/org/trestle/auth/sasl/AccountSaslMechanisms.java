@@ -68,15 +68,6 @@ public final class AccountSaslMechanisms implements SaslMechanisms {
      */
     public record Anonymous(Predicate<String> domains, AnonymousLoginLimiter logins) {}
 
-    public AccountSaslMechanisms(
-            Keys keys,
-            ClientCertificates certificates,
-            LoginRateLimiter attempts,
-            SecureRandom random,
-            Anonymous anonymous) {
-        this(keys, certificates, attempts, random, anonymous, true);
-    }
-
     /** @param downgradeProtection whether SCRAM's challenge has the attribute of XEP-0474 */
     public AccountSaslMechanisms(
             Keys keys,

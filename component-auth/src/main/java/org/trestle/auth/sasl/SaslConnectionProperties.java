@@ -26,25 +26,15 @@ public record SaslConnectionProperties(
         @Nullable InetAddress peer,
         String token,
         @Nullable String edge) {
-    /** Creates the properties of a direct connection, which does not pass through an edge proxy. */
-    public SaslConnectionProperties(
-            boolean secured,
-            boolean plainAllowed,
-            ChannelBindings bindings,
-            List<X509Certificate> certificates,
-            @Nullable InetAddress peer,
-            String token) {
-        this(secured, plainAllowed, bindings, certificates, peer, token, null);
-    }
 
-    /** Creates the properties of a direct connection whose URL contains no authentication token. */
+    /** Creates the properties of a connection that passes no edge proxy, and whose URL contains no authentication token. */
     public SaslConnectionProperties(
             boolean secured,
             boolean plainAllowed,
             ChannelBindings bindings,
             List<X509Certificate> certificates,
             @Nullable InetAddress peer) {
-        this(secured, plainAllowed, bindings, certificates, peer, "");
+        this(secured, plainAllowed, bindings, certificates, peer, "", null);
     }
 
     public SaslConnectionProperties {

@@ -24,8 +24,8 @@ final class AccountQueryTest {
 
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
 
     @AfterEach
     void close() {

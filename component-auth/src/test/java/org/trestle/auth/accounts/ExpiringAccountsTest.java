@@ -30,8 +30,8 @@ final class ExpiringAccountsTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private Instant now = Instant.parse("2026-11-21T12:00:00Z");
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, () -> now, ServedDomains.ANY);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, () -> now, ServedDomains.ANY, new DeletedAccountTombstones(tables));
     private final ExpiringAccounts guests = new ExpiringAccounts(tables);
 
     @AfterEach

@@ -35,8 +35,8 @@ import org.trestle.cluster.sim.LocalTables;
 final class ReplicatedAccountStoreTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
 
     @AfterEach
     void close() {
@@ -83,7 +83,11 @@ final class ReplicatedAccountStoreTest {
     void anAccountOfADomainThatIsNotServedIsRefused() throws Exception {
         List<String> served = new ArrayList<>();
         ReplicatedAccountStore bound = new ReplicatedAccountStore(
-                tables, derivation, InstantSource.system(), ServedDomains.only(() -> served));
+                tables,
+                derivation,
+                InstantSource.system(),
+                ServedDomains.only(() -> served),
+                new DeletedAccountTombstones(tables));
         assertTrue(refused(bound.add("al@one.test", "pw", false))
                 .contains("no domain yet; to set it, type: xmpp domain one.test"));
         served.addAll(List.of("one.test", "two.test"));

@@ -26,8 +26,8 @@ final class SecretStrengthTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
 
     @AfterEach
     void close() {

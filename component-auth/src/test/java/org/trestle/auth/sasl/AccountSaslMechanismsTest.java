@@ -207,7 +207,8 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
                 ClientCertificates.NONE,
                 new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
                 random,
-                NoAnonymousLogins.settings());
+                NoAnonymousLogins.settings(),
+                true);
         for (String password : List.of("wrong", "5 m\u00b2")) {
             assertFalse(asked.isDone());
             SaslExchange plain = Objects.requireNonNull(withOlder.start("PLAIN", withOlder.offer("trestle.test", TLS)));
@@ -250,7 +251,8 @@ final class AccountSaslMechanismsTest extends MechanismsHarness {
                         new AnonymousLoginLimiter(
                                 new AnonymousLoginLimiter.Limits(
                                         MANY, new LoginFailureRateLimit(10, Duration.ofHours(1))),
-                                () -> 0)));
+                                () -> 0)),
+                true);
         assertNull(open.start("ANONYMOUS", open.offer("trestle.test", TLS)));
         SaslOffer offer = open.offer("open.test", TLS);
         assertEquals("ANONYMOUS", offer.mechanisms().get(offer.mechanisms().size() - 1));

@@ -185,7 +185,8 @@ final class FastLoginTest extends MechanismsHarness {
                 ClientCertificates.NONE,
                 new LoginRateLimiter(new AttemptLimits(limit, limit, limit, 1000), System::nanoTime),
                 random,
-                NoAnonymousLogins.settings());
+                NoAnonymousLogins.settings(),
+                true);
     }
 
     private List<String> fastMechanisms(SaslConnectionProperties channel) {

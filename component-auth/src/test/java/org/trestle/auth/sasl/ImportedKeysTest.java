@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.AccountImportExport;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.scram.ScramHash;
@@ -50,7 +51,12 @@ final class ImportedKeysTest extends MechanismsHarness {
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "fountain pen", TLS, null)));
         assertEquals(
                 Set.of(ScramHash.SHA_1),
-                new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY)
+                new ReplicatedAccountStore(
+                                tables,
+                                derivation,
+                                InstantSource.system(),
+                                ServedDomains.ANY,
+                                new DeletedAccountTombstones(tables))
                         .hashes("trestle.test", null));
         accounts.del(USER).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(all, offered(TLS));

@@ -65,7 +65,8 @@ final class LoginRefusalsTest extends MechanismsHarness {
                     ClientCertificates.NONE,
                     new LoginRateLimiter(many, System::nanoTime),
                     random,
-                    NoAnonymousLogins.settings());
+                    NoAnonymousLogins.settings(),
+                    true);
             Queue<SaslStep> steps = new ConcurrentLinkedQueue<>(); // which other threads fill
             for (int i = 0; i < 200; i++) {
                 SaslExchange exchange =
@@ -100,7 +101,8 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 ClientCertificates.NONE,
                 new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime),
                 random,
-                NoAnonymousLogins.settings());
+                NoAnonymousLogins.settings(),
+                true);
         assertEquals("not-authorized", condition(attempt(late, name, "guest", "wrong", TLS)));
         assertEquals("credentials-expired", condition(attempt(late, name, "guest", "other", TLS)));
     }
@@ -114,7 +116,8 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 ClientCertificates.NONE,
                 new LoginRateLimiter(few, System::nanoTime),
                 random,
-                NoAnonymousLogins.settings());
+                NoAnonymousLogins.settings(),
+                true);
         SaslConnectionProperties attacker = from("192.0.2.66");
         for (String user : List.of("alice", "nobody")) {
             for (int i = 0; i < 2; i++) {

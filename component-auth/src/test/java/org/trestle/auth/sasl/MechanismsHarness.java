@@ -24,6 +24,7 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.attempts.AttemptLimits;
@@ -53,14 +54,15 @@ abstract class MechanismsHarness {
     final LocalTables tables = new LocalTables();
     final SecureRandom random = new SecureRandom();
     final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
+    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
     final SaslMechanisms mechanisms = new AccountSaslMechanisms(
             new AccountSaslMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random), null),
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             random,
-            NoAnonymousLogins.settings());
+            NoAnonymousLogins.settings(),
+            true);
 
     @BeforeEach
     void addAccounts() throws Exception {

@@ -47,7 +47,8 @@ final class OfficeLoginsTest extends MechanismsHarness {
             ClientCertificates.NONE,
             new LoginRateLimiter(AttemptLimits.DEFAULT, nanos::get),
             random,
-            NoAnonymousLogins.settings());
+            NoAnonymousLogins.settings(),
+            true);
 
     static Stream<String> all() {
         return Stream.concat(

@@ -36,7 +36,8 @@ final class SaslFuzzTest {
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             RANDOM,
-            NoAnonymousLogins.settings());
+            NoAnonymousLogins.settings(),
+            true);
     private static final SaslOffer OFFER = MECHANISMS.offer(
             "trestle.test", new SaslConnectionProperties(true, false, ChannelBindings.NONE, List.of(), null));
 

@@ -89,7 +89,7 @@ public final class SimulatedServer {
         XmppSettings settings = new XmppSettings(
                         List.of(),
                         List.of(),
-                        new ClientSettings(false, 3, limits, gate),
+                        new ClientSettings(false, 3, limits, gate, ProxyProtocol.none()),
                         componentSettings,
                         () -> null,
                         () -> null,

@@ -21,6 +21,7 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
@@ -96,7 +97,7 @@ public abstract class RealServers {
         XmppSettings settings = new XmppSettings(
                 clients,
                 List.of(new InetSocketAddress("127.0.0.1", 0)),
-                new ClientSettings(false, 3, StreamLimits.DEFAULT, gate()),
+                new ClientSettings(false, 3, StreamLimits.DEFAULT, gate(), ProxyProtocol.none()),
                 ComponentSettings.DEFAULT,
                 () -> {
                     throw new IllegalStateException("no TLS here");

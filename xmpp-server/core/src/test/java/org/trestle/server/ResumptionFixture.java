@@ -10,6 +10,8 @@ import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.Namespaces;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -37,7 +39,9 @@ public abstract class ResumptionFixture {
                         Duration.ofSeconds(60),
                         Duration.ofHours(1),
                         ANSWER,
-                        new StreamManagementLimits(TIME, MAX_COUNT, 1_000_000, 2)));
+                        new StreamManagementLimits(TIME, MAX_COUNT, 1_000_000, 2),
+                        MemoryLimits.DEFAULT,
+                        SessionCapacity.DEFAULT));
         alice = cluster.node(0).client("alice", "a");
         bob = cluster.node(1).client("bob", "b");
     }

@@ -33,6 +33,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.CallBridges;
@@ -336,7 +337,8 @@ public final class TestCluster implements AutoCloseable {
             ClusterKey key = new ClusterKey(tables, new SecureRandom());
             key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             callBridges = new ReplicatedCallBridgeStore(tables, new SecureRandom());
-            accounts = new ReplicatedAccountStore(tables, derivation, timers::now, ServedDomains.ANY);
+            accounts = new ReplicatedAccountStore(
+                    tables, derivation, timers::now, ServedDomains.ANY, new DeletedAccountTombstones(tables));
             // Its periodic work is not started, because tests that advance the clock count log entries.
             store = new ReplicatedStore(records, this, timers, registry);
             nodes.add(this); // The other nodes may choose this one as their standby as soon as its server exists.
@@ -521,7 +523,11 @@ public final class TestCluster implements AutoCloseable {
                             true,
                             !node.dead,
                             node.silence,
-                            node.withdrawn))
+                            node.withdrawn,
+                            Placement.NONE,
+                            null,
+                            null,
+                            null))
                     .toList();
             return new ClusterStatus(
                     id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers, null, null);

@@ -64,7 +64,8 @@ final class Sasl2Test extends WebServers {
                 new SecureRandom(),
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)),
+                true);
     }
 
     @BeforeEach

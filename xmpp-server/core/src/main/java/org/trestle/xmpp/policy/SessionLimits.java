@@ -45,7 +45,7 @@ public record SessionLimits(
             Duration.ofSeconds(120),
             Duration.ofSeconds(30));
 
-    /** Creates session limits with the default limits for stream management. */
+    /** Uses the default limits for stream management, and derives the memory limits and the capacity from the memory of this JVM. */
     public SessionLimits(
             int maxSessions,
             int maxDirected,
@@ -64,33 +64,7 @@ public record SessionLimits(
                 slowReaderTimeout,
                 idleTimeout,
                 pingTimeout,
-                StreamManagementLimits.DEFAULT);
-    }
-
-    /**
-     * Creates session limits with the default memory limits and session capacity, which are derived from the memory of
-     * this JVM.
-     */
-    public SessionLimits(
-            int maxSessions,
-            int maxDirected,
-            int maxExcessBytes,
-            int maxTrackedPresences,
-            Duration maxPause,
-            Duration slowReaderTimeout,
-            Duration idleTimeout,
-            Duration pingTimeout,
-            StreamManagementLimits management) {
-        this(
-                maxSessions,
-                maxDirected,
-                maxExcessBytes,
-                maxTrackedPresences,
-                maxPause,
-                slowReaderTimeout,
-                idleTimeout,
-                pingTimeout,
-                management,
+                StreamManagementLimits.DEFAULT,
                 MemoryLimits.DEFAULT,
                 SessionCapacity.DEFAULT);
     }

@@ -36,7 +36,7 @@ public record StreamLimits(
         int maxWaiting,
         ConnectionResourceBudgets buffers) {
 
-    /** The default limits. */
+    /** The default limits. Streams with them do not share the node-wide memory budgets for buffers. */
     public static final StreamLimits DEFAULT = new StreamLimits(
             XmlLimits.BEFORE_AUTHENTICATION,
             XmlLimits.AFTER_AUTHENTICATION,
@@ -47,36 +47,8 @@ public record StreamLimits(
             Duration.ofSeconds(5),
             64 * 1024,
             256 * 1024,
-            8 * 1024 * 1024);
-
-    /**
-     * Creates limits with separate memory budgets for buffers. Streams with these limits do not share the node-wide
-     * budgets of the other ports.
-     */
-    public StreamLimits(
-            XmlLimits beforeAuthentication,
-            XmlLimits afterAuthentication,
-            int maxConnections,
-            int maxUnauthenticatedPerPeer,
-            Duration tlsHandshake,
-            Duration authentication,
-            Duration closing,
-            int writeLowWater,
-            int writeHighWater,
-            int maxWaiting) {
-        this(
-                beforeAuthentication,
-                afterAuthentication,
-                maxConnections,
-                maxUnauthenticatedPerPeer,
-                tlsHandshake,
-                authentication,
-                closing,
-                writeLowWater,
-                writeHighWater,
-                maxWaiting,
-                ConnectionResourceBudgets.standalone());
-    }
+            8 * 1024 * 1024,
+            ConnectionResourceBudgets.standalone());
 
     public StreamLimits {
         if (maxConnections < 1 || maxUnauthenticatedPerPeer < 1) {

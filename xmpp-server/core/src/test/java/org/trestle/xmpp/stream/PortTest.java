@@ -43,6 +43,7 @@ import org.trestle.net.admission.BusyGate;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlLimits;
@@ -261,7 +262,11 @@ final class PortTest {
         ConcurrentHandshakeLimiter stoppedClock = new ConcurrentHandshakeLimiter(
                 new HandshakeLimits(10, 10, 10, 10), address -> false, () -> 0, new SimpleMeterRegistry());
         ClientSettings settings = new ClientSettings(
-                false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)), stoppedClock);
+                false,
+                3,
+                limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)),
+                stoppedClock,
+                ProxyProtocol.none());
         try (Wire one = client(settings)) {
             one.send(Wire.OPEN).upTo("</stream:features>");
             try (Wire idle = connect()) {
@@ -289,7 +294,8 @@ final class PortTest {
     @Test
     void directTlsIsResetOrWaitsForItsTurn() throws Exception {
         BusyGate busy = new BusyGate();
-        try (Wire refused = client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate))) {
+        try (Wire refused =
+                client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate, ProxyProtocol.none()))) {
             awaitArrivals(1);
             busy.fill(GROUP.next());
             assertThrows(SocketException.class, () -> refused.startTls("xmpp-client"));
@@ -437,7 +443,8 @@ final class PortTest {
                 Duration.ofSeconds(5),
                 64 * 1024,
                 256 * 1024,
-                8 * 1024 * 1024);
+                8 * 1024 * 1024,
+                ConnectionResourceBudgets.standalone());
     }
 
     private Wire client(ClientSettings settings) throws IOException {

@@ -28,6 +28,7 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.base.time.SystemTimers;
 import org.trestle.cluster.api.Change;
 import org.trestle.net.NettyTransportSelector;
+import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.server.ServerInternals;
 import org.trestle.server.TestCluster;
 import org.trestle.server.TestFeatures;
@@ -112,7 +113,8 @@ final class StreamErrorsTest {
                 usual.closing(),
                 usual.writeLowWater(),
                 usual.writeHighWater(),
-                usual.maxWaiting());
+                usual.maxWaiting(),
+                ConnectionResourceBudgets.standalone());
         servers.add(open(USUAL, usual, false));
         servers.add(open(LEAVING, usual, false));
         servers.add(open(HASTY, hasty, false));

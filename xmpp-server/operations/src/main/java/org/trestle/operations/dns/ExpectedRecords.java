@@ -116,10 +116,6 @@ final class ExpectedRecords {
      * @param tlsHost the name that is offered to TLS clients, or an empty string
      */
     record Relay(String host, int port, int tlsPort, String ipv6Host, String tlsHost) {
-        Relay(String host, int port, int tlsPort) {
-            this(host, port, tlsPort, "", "");
-        }
-
         List<String> addresses() {
             return ipv6Host.isEmpty() ? List.of(host) : List.of(host, ipv6Host);
         }

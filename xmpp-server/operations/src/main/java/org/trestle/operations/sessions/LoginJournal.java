@@ -52,10 +52,6 @@ public final class LoginJournal implements LoginListener {
      * @param executor runs one task at a time, and rejects tasks when its queue is full
      * @param clock the wall clock in milliseconds since 1970
      */
-    public LoginJournal(Executor executor, LongSupplier clock) {
-        this(executor, clock, UserEventListener.NONE);
-    }
-
     public LoginJournal(Executor executor, LongSupplier clock, UserEventListener userEvents) {
         this.userEvents = userEvents;
         this.executor = executor;

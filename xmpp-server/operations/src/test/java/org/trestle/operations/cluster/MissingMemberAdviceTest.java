@@ -35,7 +35,8 @@ final class MissingMemberAdviceTest {
                 false,
                 Placement.NONE,
                 null,
-                failure);
+                failure,
+                null);
     }
 
     @ParameterizedTest

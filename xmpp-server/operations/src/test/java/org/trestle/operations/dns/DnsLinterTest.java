@@ -57,7 +57,7 @@ final class DnsLinterTest {
     @Test
     void aFloatingAddressReplacesOnlyTheAddressForClients() {
         List<Node> nodes = List.of(
-                new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0), false, null)
+                new Node("a", "10.61.7.1", 5222, new ExpectedRecords.Relay("10.61.7.1", 3478, 0, "", ""), false, null)
                         .withAddresses(List.of(), new Floating(List.of("10.61.7.11"), List.of())),
                 new Node("b", "b.example.com", 5222, null, false, null)
                         .withAddresses(List.of(), new Floating(List.of("10.61.7.12"), List.of())));
@@ -92,7 +92,7 @@ final class DnsLinterTest {
 
     @Test
     void theRecordsUseThePublicNameOfANode() {
-        ExpectedRecords.Relay relay = new ExpectedRecords.Relay("203.0.113.2", 3478, 0);
+        ExpectedRecords.Relay relay = new ExpectedRecords.Relay("203.0.113.2", 3478, 0, "", "");
         ClusterTopology site = new ClusterTopology(
                 List.of("example.com"),
                 List.of(

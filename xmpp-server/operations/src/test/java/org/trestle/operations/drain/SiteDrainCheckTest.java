@@ -49,6 +49,8 @@ final class SiteDrainCheckTest {
                         null,
                         false,
                         new Placement(SITES.get(i), i == WITNESS),
+                        null,
+                        null,
                         null))
                 .toList();
         SiteMemberLoad east = SiteMemberLoad.of(load(true, true, 100).row());

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.log.RejectedRequestTracker;
+import org.trestle.xmpp.stream.UserEventListener;
 
 final class LoginJournalTest {
     private static final InetSocketAddress PEER = new InetSocketAddress("192.0.2.7", 40000);
@@ -26,7 +27,7 @@ final class LoginJournalTest {
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
     private final List<Runnable> waiting = new ArrayList<>();
     private long millis = 1_800_000_000_000L;
-    private final LoginJournal journal = new LoginJournal(this::later, () -> millis);
+    private final LoginJournal journal = new LoginJournal(this::later, () -> millis, UserEventListener.NONE);
 
     private void later(Runnable task) {
         if (waiting.size() == RejectedRequestTracker.MAX_LINES_PER_SECOND) {
@@ -59,7 +60,7 @@ final class LoginJournalTest {
 
     @Test
     void aFloodOfRefusedStanzasDisplacesNoLogin() {
-        LoginJournal direct = new LoginJournal(Runnable::run, () -> 0);
+        LoginJournal direct = new LoginJournal(Runnable::run, () -> 0, UserEventListener.NONE);
         direct.refused(new InetSocketAddress("192.0.2.1", 1), "ann@example.com", "wrong-password", "wrong");
         for (int i = 0; i <= RejectedRequestTracker.MAX_ENTRIES; i++) {
             direct.stanzaRefused(InetSocketAddress.createUnresolved("host" + i, 1), "guest@example.com", "message");

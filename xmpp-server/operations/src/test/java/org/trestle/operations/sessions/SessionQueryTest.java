@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
@@ -37,6 +38,7 @@ import org.trestle.cluster.sim.LocalNode;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.server.ConnectedPeerInfo;
 import org.trestle.xmpp.endpoint.Backlog;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /**
  * Node "here" queries node "there". A third node, "local", does not respond, so its sessions come from the directory.
@@ -49,8 +51,12 @@ final class SessionQueryTest {
     private final LocalNode node = new LocalNode();
     private final ClusterWideSettingsStore settings = new ClusterWideSettingsStore(node.tables());
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(node.tables(), derivation, InstantSource.system(), ServedDomains.ANY);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            node.tables(),
+            derivation,
+            InstantSource.system(),
+            ServedDomains.ANY,
+            new DeletedAccountTombstones(node.tables()));
     private final ReplicatedCallBridgeStore callBridges =
             new ReplicatedCallBridgeStore(node.tables(), new SecureRandom());
     private final UnresponsiveNodeSessionLister entries =
@@ -63,7 +69,7 @@ final class SessionQueryTest {
     }
 
     private static LoginJournal journal(long now) {
-        return new LoginJournal(Runnable::run, () -> now);
+        return new LoginJournal(Runnable::run, () -> now, UserEventListener.NONE);
     }
 
     private static ConnectedPeerInfo session(String jid) {

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.callbridge.CallBridges;
@@ -147,7 +148,11 @@ public final class SimNode {
             standby = new StandbyObserver(world, member);
             Store store = cluster.archives.open(new ReplicatedStore(records, member, timers, registry));
             accounts = new ReplicatedAccountStore(
-                    member.tables(), new KeyDerivation(new SecureRandom(), 1, 100), timers::now, ServedDomains.ANY);
+                    member.tables(),
+                    new KeyDerivation(new SecureRandom(), 1, 100),
+                    timers::now,
+                    ServedDomains.ANY,
+                    new DeletedAccountTombstones(member.tables()));
             callBridges = new ReplicatedCallBridgeStore(member.tables(), new SecureRandom());
             // A restarted node replays its log while its XMPP server starts.
             timers.after(

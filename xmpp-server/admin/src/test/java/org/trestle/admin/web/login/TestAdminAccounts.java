@@ -1,5 +1,6 @@
 package org.trestle.admin.web.login;
 
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -37,7 +38,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 2, 64);
     public final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY);
+            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
     public final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     public final SaslMechanisms mechanisms;
     public final AdminAuthenticator administrators;
@@ -64,7 +65,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
                 random,
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)), true);
         administrators = new AdminAuthenticator(
                 new AdminAuthenticator.Dependencies(
                         tables,

@@ -20,14 +20,9 @@ public record ClientSettings(
         ProxyProtocol proxies) {
     public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
 
-    /** Creates settings that accept no PROXY protocol header. */
-    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, ConcurrentHandshakeLimiter gate) {
-        this(tlsRequired, saslAttempts, limits, gate, ProxyProtocol.none());
-    }
-
-    /** Creates settings that admit every handshake immediately. */
+    /** Creates settings that admit every handshake immediately, and accept no PROXY protocol header. */
     public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
-        this(tlsRequired, saslAttempts, limits, ConcurrentHandshakeLimiter.unlimited());
+        this(tlsRequired, saslAttempts, limits, ConcurrentHandshakeLimiter.unlimited(), ProxyProtocol.none());
     }
 
     public ClientSettings {

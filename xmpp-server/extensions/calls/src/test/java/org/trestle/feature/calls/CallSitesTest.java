@@ -31,7 +31,18 @@ final class CallSitesTest {
     private static ClusterStatus.Peer peer(NodeId id, String site, Duration silence) {
         NodeAddress address = new NodeAddress("127.0.0.1", 1);
         return new ClusterStatus.Peer(
-                id, site, address, address, true, silence.isZero(), silence, false, new Placement(site, false), null);
+                id,
+                site,
+                address,
+                address,
+                true,
+                silence.isZero(),
+                silence,
+                false,
+                new Placement(site, false),
+                null,
+                null,
+                null);
     }
 
     private String host() {

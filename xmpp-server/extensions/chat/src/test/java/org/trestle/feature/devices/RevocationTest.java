@@ -88,7 +88,8 @@ final class RevocationTest extends RealServers {
                 new SecureRandom(),
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)),
+                true);
     }
 
     @BeforeEach

@@ -143,6 +143,8 @@ public final class InMemoryMembers implements Timers {
                             Duration.ofMinutes(each.up || each.diskStalled ? 0 : 5),
                             each.diskStalled,
                             sites().placementOf(each.id),
+                            null,
+                            null,
                             null))
                     .toList();
             NodeId leader = peers.stream()

@@ -325,7 +325,7 @@ final class UploadHttpTest {
 
     @Test
     void enforcesQuotasAndFreesThemAsSlotsAndFilesExpire() throws Exception {
-        node.service.settings.save(new UploadPolicy(true, "", 1000, 2000, 3000, Duration.ofDays(1)));
+        node.service.settings.save(new UploadPolicy(true, "", 1000, 2000, 3000, Duration.ofDays(1), false));
         String path = node.upload("a", null, content(1000));
         UploadService.Slot unused = node.slot(ALICE, "b", 1000, null);
         StanzaError own = refusal(ALICE);

@@ -237,7 +237,7 @@ public final class FederatedNetwork implements RemoteServerDialer, AutoCloseable
             XmppSettings xmpp = new XmppSettings(
                             anyPort,
                             anyPort,
-                            new ClientSettings(false, 3, StreamLimits.DEFAULT, ConcurrentHandshakeLimiter.unlimited()),
+                            new ClientSettings(false, 3, StreamLimits.DEFAULT, ConcurrentHandshakeLimiter.unlimited(), ProxyProtocol.none()),
                             ComponentSettings.DEFAULT,
                             tls::serverContext,
                             tls::serverContext,

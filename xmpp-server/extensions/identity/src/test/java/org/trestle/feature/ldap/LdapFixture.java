@@ -83,7 +83,8 @@ public abstract class LdapFixture extends ContactServers {
                 new SecureRandom(),
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)),
+                true);
     }
 
     private Timers serviceTimers() {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.web.login.AdminPrincipal;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.IdentityLinkStore;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
@@ -47,8 +48,8 @@ abstract class SignInFixture implements Timers {
             new LocalTables(TestTables.addTo(Capability.catalogOf(List.of(OidcCapability.DECLARATION))));
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, this::now, ServedDomains.ANY);
+    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, this::now, ServedDomains.ANY, new DeletedAccountTombstones(tables));
     final OidcSettingsStore settings = new OidcSettingsStore(tables);
     final GrantStore grants = new GrantStore(tables, this);
     final ProviderMonitor providers = new ProviderMonitor(settings, this);

@@ -46,6 +46,7 @@ import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /** Tests when each source raises and clears its alarms. */
 @Timeout(180)
@@ -178,7 +179,7 @@ final class AlarmTrackerTest implements Timers {
     void callBridgesThatCannotConnect() throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
-        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli(), UserEventListener.NONE);
         BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         journal.ofComponents().refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
@@ -196,7 +197,7 @@ final class AlarmTrackerTest implements Timers {
     void aSecretThatWasCorrected() throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
-        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli(), UserEventListener.NONE);
         LocalDirectory directory = new LocalDirectory();
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
@@ -222,7 +223,7 @@ final class AlarmTrackerTest implements Timers {
     void unknownCallBridgesRaiseAlarms() throws Exception {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         LocalDirectory directory = new LocalDirectory();
-        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli(), UserEventListener.NONE);
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         for (int i = 0; i < 3; i++) {
@@ -270,7 +271,7 @@ final class AlarmTrackerTest implements Timers {
         ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(60, TimeUnit.SECONDS);
         LocalDirectory directory = new LocalDirectory();
-        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
+        LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli(), UserEventListener.NONE);
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
         for (int second = 0; second <= 6 * pause; second++) {
             now = now.plusSeconds(1);
@@ -377,11 +378,9 @@ final class AlarmTrackerTest implements Timers {
                 user,
                 "epoch 1",
                 List.of(),
-                false,
                 0,
                 600,
                 List.of(),
-                0,
                 new AllocationView.Counts(0, 0, 0, 0, 0));
     }
 }

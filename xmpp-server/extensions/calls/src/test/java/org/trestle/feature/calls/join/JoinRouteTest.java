@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.admin.web.pages.BrowserFailoverHosts;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.scram.KeyDerivation;
@@ -60,8 +61,9 @@ final class JoinRouteTest {
     private static final Pattern USER = Pattern.compile("\"user\":\"(guest\\d{12}@example\\.com)\"");
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 2, 64);
-    private final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(new LocalTables(), derivation, () -> NOW, ServedDomains.ANY);
+    private final LocalTables accountTables = new LocalTables();
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            accountTables, derivation, () -> NOW, ServedDomains.ANY, new DeletedAccountTombstones(accountTables));
     private final AtomicLong nanos = new AtomicLong();
     private final List<Element> asked = new CopyOnWriteArrayList<>();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());

@@ -33,12 +33,6 @@ public record UploadPolicy(
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** Creates a policy with a retention of its own. */
-    public UploadPolicy(
-            boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
-        this(enabled, url, fileBytes, accountBytes, totalBytes, retention, false);
-    }
-
     /** Returns the policy with the retention that it has while the store has these limits. */
     public UploadPolicy under(StoreLimits limits) {
         Duration days = limits.fileRetentionDays() == 0 ? UNLIMITED : Duration.ofDays(limits.fileRetentionDays());
