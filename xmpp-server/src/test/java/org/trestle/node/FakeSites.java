@@ -25,7 +25,6 @@ import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.MembershipPolicy;
-import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.operations.sites.SiteAlarms;
 import org.trestle.operations.sites.SiteAnalyzer;
 import org.trestle.operations.sites.SiteCapability;
@@ -51,7 +50,7 @@ final class FakeSites implements SiteRecovery {
         return new SiteCapability.Parts(
                 analyzer(cluster),
                 this,
-                new TimeoutCheck(LogTuning.LAN.election(), LogTuning.LAN.request(), ClusterSettings.LEASE),
+                new TimeoutCheck(LogTuning.LAN.election(), LogTuning.LAN.request(), Duration.ofSeconds(2)),
                 member -> CompletableFuture.completedFuture(true));
     }
 
@@ -87,7 +86,9 @@ final class FakeSites implements SiteRecovery {
                     plain.lastHeard(),
                     false,
                     placement,
-                    roundTrip, null, null));
+                    roundTrip,
+                    null,
+                    null));
             node.tables.commit(Sites.record(Change.of(), plain.id(), placement).build());
         }
         show(peers);

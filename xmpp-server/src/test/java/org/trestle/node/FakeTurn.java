@@ -143,7 +143,6 @@ final class FakeTurn implements TurnAdminOperations {
         usage = new RelayUsage(
                 2,
                 Map.of(Transport.UDP, 1, Transport.TLS, 1),
-                0,
                 new TreeMap<>(Map.of(
                         "alice@example.com", new RelayUsage.User(1, 10, 1200, 20, 2400),
                         "bench", new RelayUsage.User(1, 1, 120, 0, 0))),
@@ -158,11 +157,9 @@ final class FakeTurn implements TurnAdminOperations {
                 "alice@example.com",
                 "epoch 2",
                 List.of(address("10.61.7.1")),
-                false,
                 0,
                 600,
                 List.of(address("203.0.113.9").ip(), address("2001:db8::9").ip()),
-                0,
                 new AllocationView.Counts(10, 1200, 20, 2400, 0)));
         views.forEach(journal::opened);
         journal.refused(client, "eve", RelayRefusal.UNKNOWN_USER, "");

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.RecordingTerminal;
+import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.CommandLineInvocation;
 
 /**
@@ -69,7 +71,7 @@ final class ReleasedSurfaceTest {
         for (String line : released("command")) {
             ConsoleCommand<?> verb = commands.find(List.of(line.split(" [<\\[]")[0].split(" ")));
             if (verb == null
-                    || !verb.usage().acceptsAllOf(line.substring(verb.words().length()))) {
+                    || !acceptsAllOf(verb.usage(), line.substring(verb.words().length()))) {
                 gone.add(line);
             }
         }
@@ -110,6 +112,29 @@ final class ReleasedSurfaceTest {
             }
         }
         return places;
+    }
+
+    /** Returns whether today's usage accepts every command line that the released one accepts. */
+    private static boolean acceptsAllOf(Usage today, String released) {
+        Usage before = Usage.of(released);
+        int required = (int)
+                before.arguments().stream().filter(Usage.Parameter::required).count();
+        return today.missing(required) == null
+                && before.maxArguments() <= today.maxArguments()
+                && before.options().stream()
+                        .allMatch(option -> today.options().stream()
+                                .anyMatch(own -> own.name().equals(option.name())
+                                        && (own.type() == Usage.Type.FLAG) == (option.type() == Usage.Type.FLAG)));
+    }
+
+    @Test
+    void aUsageMustAcceptAllReleasedArguments() {
+        Usage today = Usage.of("<name> [<file>] [--force] [--wait TIME]");
+        assertTrue(acceptsAllOf(today, "<name> [--wait TIME]"));
+        assertFalse(acceptsAllOf(today, "[<name>]"), "the name has become required");
+        assertFalse(acceptsAllOf(today, "<name> [<file>] [<root>]"), "the argument root was removed");
+        assertFalse(acceptsAllOf(today, "<name> [--now]"), "the option was removed");
+        assertFalse(acceptsAllOf(today, "<name> [--wait]"), "the option now requires a value");
     }
 
     @Test

@@ -40,9 +40,6 @@ public record ClusterSettings(
     /** The default cluster port. */
     public static final int PORT = 5290;
 
-    /** The default lease, on which the documented failover times are based. */
-    public static final Duration LEASE = Duration.ofSeconds(2);
-
     public ClusterSettings {
         if (name.isBlank() || name.length() > 64 || name.chars().anyMatch(Character::isISOControl)) {
             throw new IllegalArgumentException("a node's name is 1 to 64 visible characters, not \"" + name + "\"");

@@ -106,18 +106,6 @@ public final class NettyTransport implements PeerTransport {
         return listener.port();
     }
 
-    /** Switches to {@code identity}. All connections are closed and established again with it. */
-    public void identity(TransportIdentity identity) {
-        synchronized (addressBookLock) {
-            Map<NodeId, NodeAddress> addressesByNode = new HashMap<>();
-            context.addressBook().forEach((node, peer) -> addressesByNode.put(node, peer.address()));
-            addresses(Map.of());
-            context.identity(identity);
-            accepted.closeAll();
-            addresses(addressesByNode);
-        }
-    }
-
     @Override
     public void renew(TransportIdentity identity) {
         context.identity(identity);

@@ -298,21 +298,6 @@ final class NettyTransportTest {
     }
 
     @Test
-    void changesItsIdentityAtRunTime() throws Exception {
-        NettyTransport a = mesh.open(A);
-        NettyTransport b = mesh.open(B);
-        b.handle(
-                "who",
-                (from, body) -> CompletableFuture.completedFuture(from.value().getBytes(UTF)));
-        mesh.introduce();
-        await(a.request(B, "who", new byte[0], LONG));
-        b.addresses(Map.of(A, Mesh.address(a), C, Mesh.address(a)));
-        a.identity(mesh.identity(C));
-        assertEquals(C, a.self());
-        assertEquals(C.value(), new String(await(a.request(B, "who", new byte[0], LONG)), UTF));
-    }
-
-    @Test
     void closesAConnectionWhoseCertificateIsNoLongerTrusted() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);

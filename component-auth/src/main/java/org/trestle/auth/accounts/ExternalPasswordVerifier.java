@@ -7,8 +7,6 @@ import org.trestle.auth.scram.PasswordVerdict;
 /** Checks passwords with an external account source. Thread-safe. */
 @FunctionalInterface
 public interface ExternalPasswordVerifier {
-    /** The verifier for a server that has no external account sources. It is responsible for no account. */
-    ExternalPasswordVerifier NONE = (jid, password) -> null;
 
     /** Checks the password of a bare JID without blocking. Returns null if no external source is responsible for it. */
     @Nullable

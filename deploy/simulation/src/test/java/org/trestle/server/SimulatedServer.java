@@ -87,19 +87,18 @@ public final class SimulatedServer {
         ConcurrentHandshakeLimiter gate = new ConcurrentHandshakeLimiter(
                 new HandshakeLimits(64, 8, 64, 64), any -> false, timers::nanos, registry);
         XmppSettings settings = new XmppSettings(
-                        List.of(),
-                        List.of(),
-                        new ClientSettings(false, 3, limits, gate, ProxyProtocol.none()),
-                        componentSettings,
-                        () -> null,
-                        () -> null,
-                        () -> List.of(domain),
-                        SessionLimits.DEFAULT,
-                        ExtDiscoServiceProvider.NONE,
-                        LoginListener.NONE,
-                        "simulated",
-                        null)
-                .withFederation(new FederationSettings(
+                List.of(),
+                List.of(),
+                new ClientSettings(false, 3, limits, gate, ProxyProtocol.none()),
+                componentSettings,
+                () -> null,
+                () -> null,
+                () -> List.of(domain),
+                SessionLimits.DEFAULT,
+                ExtDiscoServiceProvider.NONE,
+                LoginListener.NONE,
+                "simulated",
+                new FederationSettings(
                         List.of(), new FederationTls(null, null), dialer, buffers, ProxyProtocol.none()));
         server = XmppServer.open(
                         settings,

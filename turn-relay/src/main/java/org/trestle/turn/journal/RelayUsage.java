@@ -19,13 +19,11 @@ import org.trestle.turn.relay.Transport;
  *
  * @param clients the number of five-tuples that currently have an allocation
  * @param allocations the current allocations by the transport between client and relay
- * @param tcpRelays the number of those that use TCP to the peer (RFC 6062); the others use UDP
  * @param users the current usage by account name
  */
 public record RelayUsage(
         int clients,
         Map<Transport, Integer> allocations,
-        int tcpRelays,
         Map<String, User> users,
         Map<Count, Long> counts,
         Map<RelayRefusal, Long> refusals,
@@ -54,15 +52,12 @@ public record RelayUsage(
         Map<Transport, Integer> allocations = new EnumMap<>(Transport.class);
         Map<String, User> users = new TreeMap<>();
         Set<FiveTuple> clients = new HashSet<>();
-        int tcpRelays = 0;
         for (AllocationView view : views) {
             clients.add(view.client());
             allocations.merge(view.client().transport(), 1, Integer::sum);
             users.merge(view.account(), User.NOTHING.plus(view.counts()), (known, one) -> known.plus(view.counts()));
-            tcpRelays += view.tcp() ? 1 : 0;
         }
-        return new RelayUsage(
-                clients.size(), allocations, tcpRelays, users, counts(loops), refusals(loops), drops(loops));
+        return new RelayUsage(clients.size(), allocations, users, counts(loops), refusals(loops), drops(loops));
     }
 
     private static Map<Count, Long> counts(List<RelayCounters> loops) {

@@ -229,11 +229,6 @@ public final class RelayServer {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Sets the certificates for new connections. */
-    public CompletionStage<Void> use(@Nullable TurnTls tls) {
-        return onEach(loop -> loop.tls(tls));
-    }
-
     /**
      * Returns whether the first bytes of a connection look like TURN, or null if more bytes are needed to decide. A
      * port that is shared with HTTPS or XMPP uses this to detect the protocol. With TLS, pass the decrypted bytes.

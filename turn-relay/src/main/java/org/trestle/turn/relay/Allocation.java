@@ -205,11 +205,9 @@ public final class Allocation {
                 user.account(),
                 keyLabel,
                 List.copyOf(addresses),
-                isTcp(),
                 openedAtMillis,
                 Math.max(0, (expiresAt - now) / 1_000_000_000L),
                 permissions.peers(now),
-                channels.alive(now),
                 new AllocationView.Counts(packetsToPeer, bytesToPeer, packetsToClient, bytesToClient, packetsDropped));
     }
 

@@ -13,11 +13,9 @@ import org.trestle.base.address.TransportAddress;
  * @param account the account to which quotas apply
  * @param keyLabel the key that authenticated the request, for example {@code epoch 7}
  * @param relayed the one or two relayed addresses advertised to the client
- * @param tcp whether it uses TCP to the peer (RFC 6062)
  * @param openedAtMillis the creation time by the wall clock
  * @param secondsLeft the remaining lifetime
  * @param peers the addresses of the unexpired permissions
- * @param channels the number of unexpired channel bindings
  * @param counts the packets and bytes so far
  */
 public record AllocationView(
@@ -27,11 +25,9 @@ public record AllocationView(
         String account,
         String keyLabel,
         List<TransportAddress> relayed,
-        boolean tcp,
         long openedAtMillis,
         long secondsLeft,
         List<InetAddress> peers,
-        int channels,
         Counts counts) {
 
     /** The packet and payload byte counts of one allocation. Dropped packets are not included in the other counts. */

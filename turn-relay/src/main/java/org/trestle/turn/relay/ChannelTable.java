@@ -17,14 +17,6 @@ final class ChannelTable {
         return size;
     }
 
-    int alive(long now) {
-        int alive = 0;
-        for (ChannelBinding binding : byNumber) {
-            alive += binding != null && binding.isAlive(now) ? 1 : 0;
-        }
-        return alive;
-    }
-
     /** Returns the binding of {@code number}, even if it has expired. */
     @Nullable
     ChannelBinding find(int number) {

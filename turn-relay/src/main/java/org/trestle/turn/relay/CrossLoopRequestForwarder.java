@@ -18,7 +18,4 @@ public interface CrossLoopRequestForwarder {
      * @return whether that event loop exists and will receive the message
      */
     boolean forward(int index, TurnClientTransport leg, ByteBuf message);
-
-    /** The instance for a relay with a single event loop. */
-    CrossLoopRequestForwarder NONE = (index, leg, message) -> false;
 }

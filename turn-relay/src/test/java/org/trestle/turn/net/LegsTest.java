@@ -182,21 +182,6 @@ final class LegsTest {
     }
 
     @Test
-    void replacedCertificateIsUsed() throws Exception {
-        TestKeys next = new TestKeys("next.test");
-        try (TestRelay own = new TestRelay(1, NetLimits.DEFAULTS, TurnTls.of(keys.keys()), 36_000)) {
-            ClientConnection.tls(own.tcp, keys.client("TLS")).close();
-            own.server
-                    .use(TurnTls.of(next.keys()))
-                    .toCompletableFuture()
-                    .get(ClientConnection.SECONDS, TimeUnit.SECONDS);
-            try (ClientConnection link = ClientConnection.tls(own.tcp, next.client("TLS"))) {
-                new TurnClient(link).allocate(TurnClient.UDP_PEERS);
-            }
-        }
-    }
-
-    @Test
     void aPortInUseIsReported() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 5, TestRelay.LOOPBACK)) {
             Exception failure = null;

@@ -34,7 +34,7 @@ final class SimRelay {
     AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 1_000_000, 0, 0));
     PeerPolicy peers = new AllowAll();
     AlternateServers alternates = AlternateServers.NONE;
-    CrossLoopRequestForwarder neighbours = CrossLoopRequestForwarder.NONE;
+    CrossLoopRequestForwarder neighbours = (index, leg, message) -> false;
     private @Nullable Relay relay;
     private int nextClientPort = 40000;
 

@@ -68,20 +68,4 @@ public record XmppSettings(
                 version,
                 federation);
     }
-
-    public XmppSettings withFederation(FederationService.Factory other) {
-        return new XmppSettings(
-                clients,
-                components,
-                client,
-                component,
-                clientTls,
-                componentTls,
-                domains,
-                limits,
-                services,
-                logins,
-                version,
-                other);
-    }
 }

@@ -41,8 +41,4 @@ public record KeyValueQuery(String owner, List<String> keys, String prefix, Stri
     public KeyValueQuery after(String key) {
         return new KeyValueQuery(owner, keys, prefix, key, values, max);
     }
-
-    public KeyValueQuery limit(int records) {
-        return new KeyValueQuery(owner, keys, prefix, afterKey, values, records);
-    }
 }

@@ -348,8 +348,7 @@ public abstract class StoreConformance {
         assertEquals(List.of("n0", "m"), keys(KeyValueQuery.keys("alice", List.of("n0", "missing", "m"))));
         List<String> paged = new ArrayList<>();
         for (boolean complete = false; !complete; ) {
-            KeyValueQueryResult page = await(store().read(KeyValueQuery.prefix("alice", "")
-                    .limit(1)
+            KeyValueQueryResult page = await(store().read(new KeyValueQuery("alice", List.of(), "", "", true, 1)
                     .after(paged.isEmpty() ? "" : paged.get(paged.size() - 1))));
             paged.add(new String(page.records().get(0).value(), UTF_8));
             complete = page.complete();

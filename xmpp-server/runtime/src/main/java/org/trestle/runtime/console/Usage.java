@@ -111,7 +111,7 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
         return option.replaceAll("^--|-file$", "");
     }
 
-    static Usage of(String text) {
+    public static Usage of(String text) {
         List<Parameter> arguments = new ArrayList<>();
         List<Parameter> options = new ArrayList<>();
         Matcher part = PART.matcher(text);
@@ -198,20 +198,5 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                 .filter(option -> option.name().equals(name))
                 .findFirst()
                 .orElse(null);
-    }
-
-    /** Returns whether this usage accepts every command line that {@code other} accepts. */
-    public boolean acceptsAllOf(String other) {
-        Usage before = of(other);
-        return missing(before.minArguments()) == null
-                && before.maxArguments() <= maxArguments()
-                && before.options.stream()
-                        .allMatch(option -> options.stream()
-                                .anyMatch(own -> own.name().equals(option.name())
-                                        && (own.type() == Type.FLAG) == (option.type() == Type.FLAG)));
-    }
-
-    private int minArguments() {
-        return (int) arguments.stream().filter(Parameter::required).count();
     }
 }

@@ -48,18 +48,13 @@ public final class RelayAddressPlanner {
         }
     }
 
-    /** Plans the addresses of a relay whose public address, if it has one, is not a name. */
-    public static RelayAddressPlan plan(Request request, HostNetwork network) throws ConsoleException {
-        return plan(request, network, name -> List.of());
-    }
-
     /**
      * Plans the addresses of a relay.
      *
      * @param records returns the addresses of the public name. If none fits, the plan has no public address.
      */
-    static RelayAddressPlan plan(Request request, HostNetwork network, Function<String, List<InetAddress>> records)
-            throws ConsoleException {
+    public static RelayAddressPlan plan(
+            Request request, HostNetwork network, Function<String, List<InetAddress>> records) throws ConsoleException {
         TurnConfig config = request.config();
         List<InetAddress> named =
                 ListenAddresses.available(request.listenSpecs(), network).addresses();

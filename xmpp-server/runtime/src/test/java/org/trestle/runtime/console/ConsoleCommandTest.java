@@ -1,9 +1,7 @@
 package org.trestle.runtime.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Set;
@@ -42,16 +40,6 @@ final class ConsoleCommandTest {
         assertEquals("srv", usage.normalize(0, "SRV"));
         assertEquals("mx", usage.normalize(0, "mx"));
         assertEquals("SRV", usage.normalize(1, "SRV"), "a free-text argument is unchanged");
-    }
-
-    @Test
-    void aUsageMustAcceptAllReleasedArguments() {
-        Usage today = Usage.of("<name> [<file>] [--force] [--wait TIME]");
-        assertTrue(today.acceptsAllOf("<name> [--wait TIME]"));
-        assertFalse(today.acceptsAllOf("[<name>]"), "the name has become required");
-        assertFalse(today.acceptsAllOf("<name> [<file>] [<root>]"), "the argument root was removed");
-        assertFalse(today.acceptsAllOf("<name> [--now]"), "the option was removed");
-        assertFalse(today.acceptsAllOf("<name> [--wait]"), "the option now requires a value");
     }
 
     @Test

@@ -84,7 +84,8 @@ final class EmbeddedTurnRelayTest {
                         RelayAddressPlanner.plan(
                                 new RelayAddressPlanner.Request(
                                         config, LocalTurnSettings.AS_CONFIGURED, "127.0.0.1", "127.0.0.1"),
-                                HostNetwork.EMPTY),
+                                HostNetwork.EMPTY,
+                                publicName -> List.of()),
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
@@ -111,7 +112,8 @@ final class EmbeddedTurnRelayTest {
                         ConsoleException.class,
                         () -> RelayAddressPlanner.plan(
                                 new RelayAddressPlanner.Request(plan.config(), outside, "127.0.0.1", "127.0.0.1"),
-                                HostNetwork.EMPTY))
+                                HostNetwork.EMPTY,
+                                publicName -> List.of()))
                 .getMessage());
         assertTrue(refusal.startsWith("the relay has no IPv6 address that 2001:db8::9 could map to"), refusal);
     }
@@ -163,7 +165,9 @@ final class EmbeddedTurnRelayTest {
     private RelayAddressPlan planned(LocalTurnSettings state) throws Exception {
         RelayAddressPlan plan = relay.plan();
         return RelayAddressPlanner.plan(
-                new RelayAddressPlanner.Request(plan.config(), state, "127.0.0.1", "127.0.0.1"), TestHosts.host(""));
+                new RelayAddressPlanner.Request(plan.config(), state, "127.0.0.1", "127.0.0.1"),
+                TestHosts.host(""),
+                publicName -> List.of());
     }
 
     /** Nothing listens on the public address, as behind a NAT without hairpinning. */

@@ -44,7 +44,8 @@ public final class LoopbackRelay implements AutoCloseable {
                         RelayAddressPlanner.plan(
                                 new RelayAddressPlanner.Request(
                                         config, LocalTurnSettings.AS_CONFIGURED, "127.0.0.1", "127.0.0.1"),
-                                HostNetwork.EMPTY),
+                                HostNetwork.EMPTY,
+                                publicName -> List.of()),
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,

@@ -73,7 +73,8 @@ final class RelayClientsTest {
                         RelayAddressPlanner.plan(
                                 new RelayAddressPlanner.Request(
                                         config, LocalTurnSettings.AS_CONFIGURED, "127.0.0.1", "127.0.0.1"),
-                                HostNetwork.EMPTY),
+                                HostNetwork.EMPTY,
+                                publicName -> List.of()),
                         new EmbeddedTurnRelay.Dependencies(
                                 "trestle",
                                 () -> CredentialSnapshot.of(config.users()),

@@ -8,7 +8,6 @@ import org.trestle.runtime.shell.ConsoleException;
  * TURN relays instead of the nodes' relays. The default methods describe a cluster without edges.
  */
 public interface EdgeProbeTargets {
-    EdgeProbeTargets NONE = new EdgeProbeTargets() {};
 
     default boolean exist() {
         return false;

@@ -56,7 +56,8 @@ final class RelayTlsHostnameFinderTest {
         Path file = Files.writeString(directory.resolve("turn.conf"), "");
         return RelayAddressPlanner.plan(
                 new RelayAddressPlanner.Request(TurnOptions.read(ConfigFile.read(file)), state, address, address),
-                host);
+                host,
+                publicName -> List.of());
     }
 
     private String found(RelayAddressPlan plan, String... names) {

@@ -1,6 +1,5 @@
 package org.trestle.admin.web.login;
 
-import org.trestle.auth.accounts.DeletedAccountTombstones;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -12,7 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.ExternalPasswordVerifier;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
@@ -37,8 +36,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     public final LocalTables tables = new LocalTables();
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 2, 64);
-    public final ReplicatedAccountStore accounts =
-            new ReplicatedAccountStore(tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
+    public final ReplicatedAccountStore accounts = new ReplicatedAccountStore(
+            tables, derivation, InstantSource.system(), ServedDomains.ANY, new DeletedAccountTombstones(tables));
     public final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     public final SaslMechanisms mechanisms;
     public final AdminAuthenticator administrators;
@@ -57,7 +56,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
         accounts.add("alice@example.com", "top-secret", false)
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
-        PasswordStore passwords = new PasswordStore(accounts, operators, ExternalPasswordVerifier.NONE);
+        PasswordStore passwords = new PasswordStore(accounts, operators, (jid, password) -> null);
         mechanisms = new AccountSaslMechanisms(
                 new AccountSaslMechanisms.Keys(passwords, derivation, new ClusterKey(tables, random), null),
                 new ClientCertificates(List.of(), List.of(), () -> now),
@@ -65,7 +64,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
                 random,
                 new AccountSaslMechanisms.Anonymous(
                         domain -> false,
-                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)), true);
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)),
+                true);
         administrators = new AdminAuthenticator(
                 new AdminAuthenticator.Dependencies(
                         tables,

@@ -235,19 +235,23 @@ public final class FederatedNetwork implements RemoteServerDialer, AutoCloseable
             List<InetSocketAddress> anyPort = List.of(new InetSocketAddress(LOOPBACK, 0));
             FederationTls tls = new FederationTls(new SniKeyManager(identity), ServerTls.Provider.AUTO);
             XmppSettings xmpp = new XmppSettings(
-                            anyPort,
-                            anyPort,
-                            new ClientSettings(false, 3, StreamLimits.DEFAULT, ConcurrentHandshakeLimiter.unlimited(), ProxyProtocol.none()),
-                            ComponentSettings.DEFAULT,
-                            tls::serverContext,
-                            tls::serverContext,
-                            Set::of,
-                            SessionLimits.DEFAULT,
-                            ExtDiscoServiceProvider.NONE,
-                            journal,
-                            "test",
-                            null)
-                    .withFederation(new FederationSettings(
+                    anyPort,
+                    anyPort,
+                    new ClientSettings(
+                            false,
+                            3,
+                            StreamLimits.DEFAULT,
+                            ConcurrentHandshakeLimiter.unlimited(),
+                            ProxyProtocol.none()),
+                    ComponentSettings.DEFAULT,
+                    tls::serverContext,
+                    tls::serverContext,
+                    Set::of,
+                    SessionLimits.DEFAULT,
+                    ExtDiscoServiceProvider.NONE,
+                    journal,
+                    "test",
+                    new FederationSettings(
                             anyPort,
                             tls,
                             FederatedNetwork.this,

@@ -53,7 +53,7 @@ public final class FakeReachability {
     /** The reports of this node's participants. */
     public final CallQualityLog quality;
 
-    public EdgeProbeTargets edges = EdgeProbeTargets.NONE;
+    public EdgeProbeTargets edges = new EdgeProbeTargets() {};
 
     /** The address that this node's relay advertises. */
     public String relayHost = "203.0.113.1";
@@ -148,11 +148,9 @@ public final class FakeReachability {
                 account,
                 "epoch 1",
                 List.of(TransportAddress.of(address(relayHost), 24001)),
-                false,
                 0,
                 600,
                 List.of(),
-                0,
                 new AllocationView.Counts(0, 0, 0, 0, 0)));
     }
 

@@ -10,7 +10,6 @@ import java.util.Collection;
  * an unwanted notification, which is still subject to the access rules. Immutable.
  */
 public final class NotificationInterests {
-    public static final NotificationInterests NONE = new NotificationInterests(new int[0]);
 
     /**
      * The maximum number of "+notify" node names per resource; further names are ignored. Clients announce up to about
