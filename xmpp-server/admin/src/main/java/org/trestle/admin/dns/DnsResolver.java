@@ -151,6 +151,15 @@ public final class DnsResolver {
         return found;
     }
 
+    /** Like {@link #addresses}, but returns an empty list for a name that does not resolve, which "dns check" reports. */
+    public List<InetAddress> addressesOrNone(String host) {
+        try {
+            return List.of(addresses(host));
+        } catch (UnknownHostException unknown) {
+            return List.of();
+        }
+    }
+
     private static InetAddress[] found(CompletionStage<List<Record>> ipv4, CompletionStage<List<Record>> ipv6) {
         CompletionStage<List<Record>> both = ipv4.exceptionally(none -> List.of())
                 .thenCombine(ipv6.exceptionally(none -> List.of()), (some, more) -> {

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.trestle.base.text.NameLists;
 
 /** Names the holders of access that a backup has and the running cluster has taken away, by kind. */
 final class AccessChanges {
@@ -60,7 +61,6 @@ final class AccessChanges {
     }
 
     private static String list(Set<String> names) {
-        return names.stream().limit(MAX_LISTED_NAMES).collect(Collectors.joining(", "))
-                + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
+        return NameLists.abbreviate(names, MAX_LISTED_NAMES);
     }
 }

@@ -9,6 +9,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
+import org.trestle.base.text.NameLists;
 import org.trestle.cluster.api.Tables;
 
 /** Describes the secrets that a restore has given the call bridges and gateways. A new cluster cannot know of later changes. */
@@ -24,12 +25,9 @@ final class RestoredSecrets {
         if (names.isEmpty()) {
             return List.of();
         }
-        String listed = names.stream()
-                .limit(MAX_LISTED_NAMES)
-                .map(name -> name + " (" + fingerprints(components.secretsOf(name)) + ")")
-                .collect(Collectors.joining(", "));
+        String listed = NameLists.abbreviate(
+                names, MAX_LISTED_NAMES, name -> name + " (" + fingerprints(components.secretsOf(name)) + ")");
         return List.of("the call bridges and components have their secrets of that time: " + listed
-                + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "")
                 + ". A secret that was retired or replaced since is valid again, and a newer one is refused;"
                 + " correct that with \"xmpp callbridge set-secret <name>\" or \"xmpp component set-secret <name>\"");
     }

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.text.NameLists;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
@@ -152,11 +152,7 @@ public final class BridgePoolCommands {
     }
 
     private static String describe(List<Jid> rooms) {
-        return rooms.stream()
-                        .limit(MAX_NAMED_ROOMS)
-                        .map(each -> TerminalEscaper.of(each.toString()))
-                        .collect(Collectors.joining(", "))
-                + (rooms.size() > MAX_NAMED_ROOMS ? " and " + (rooms.size() - MAX_NAMED_ROOMS) + " more" : "");
+        return NameLists.abbreviate(rooms, MAX_NAMED_ROOMS, each -> TerminalEscaper.of(each.toString()));
     }
 
     private void requireConnectors(String address) throws ConsoleException {

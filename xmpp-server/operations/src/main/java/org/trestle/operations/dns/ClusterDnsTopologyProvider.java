@@ -2,7 +2,6 @@ package org.trestle.operations.dns;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -143,23 +142,11 @@ public final class ClusterDnsTopologyProvider {
             Relay relay = node.relay();
             for (String host :
                     relay == null ? Set.of(node.host()) : new HashSet<>(List.of(node.host(), relay.host()))) {
-                own.addAll(known(resolver, host));
+                own.addAll(resolver.addressesOrNone(host));
             }
-            node.floating().all().forEach(host -> own.addAll(known(resolver, host)));
+            node.floating().all().forEach(host -> own.addAll(resolver.addressesOrNone(host)));
         }
         return addresses;
-    }
-
-    /**
-     * Resolves a host name, and returns an empty list if it does not resolve. The failure is reported later, when the
-     * DNS record that contains the name is checked.
-     */
-    private static List<InetAddress> known(DnsResolver resolver, String host) {
-        try {
-            return List.of(resolver.addresses(host));
-        } catch (UnknownHostException failure) {
-            return List.of();
-        }
     }
 
     boolean needsRecords(DnsResolver resolver) {

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
@@ -25,6 +24,7 @@ import org.trestle.admin.capability.SettingsSection.View;
 import org.trestle.auth.accounts.SecretStrength;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.crypto.Digests;
+import org.trestle.base.text.NameLists;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -174,8 +174,7 @@ final class GuessableSecretCheck implements Subsystem {
     }
 
     private static @Nullable DiagnosticFinding finding(Verdict verdict, List<String> settings) {
-        String names = settings.stream().limit(MAX_NAMES_SHOWN).collect(Collectors.joining(", "))
-                + (settings.size() > MAX_NAMES_SHOWN ? " and " + (settings.size() - MAX_NAMES_SHOWN) + " more" : "");
+        String names = NameLists.abbreviate(settings, MAX_NAMES_SHOWN);
         return switch (verdict) {
             case PLACEHOLDER ->
                 new DiagnosticFinding(

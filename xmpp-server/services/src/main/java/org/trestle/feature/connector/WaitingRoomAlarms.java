@@ -10,6 +10,7 @@ import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.address.ComponentAddresses;
+import org.trestle.base.text.NameLists;
 import org.trestle.xmpp.handover.ProtectedRooms;
 import org.trestle.xmpp.handover.ProtectedRooms.Dependent;
 import org.trestle.xmpp.placement.Pools;
@@ -78,11 +79,8 @@ final class WaitingRoomAlarms implements AlarmTracker.Source {
     private static Alarm alarm(List<Dependent> rooms) {
         Dependent first = rooms.get(0);
         String address = first.room().domain();
-        String names = rooms.stream()
-                        .limit(MAX_NAMED_ROOMS)
-                        .map(each -> each.room().toString())
-                        .collect(Collectors.joining(", "))
-                + (rooms.size() > MAX_NAMED_ROOMS ? " and " + (rooms.size() - MAX_NAMED_ROOMS) + " more" : "");
+        String names =
+                NameLists.abbreviate(rooms, MAX_NAMED_ROOMS, each -> each.room().toString());
         return new Alarm(
                 TYPE,
                 subjectOf(first),

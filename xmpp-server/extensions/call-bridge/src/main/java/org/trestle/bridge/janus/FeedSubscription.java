@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.bridge.janus.LayerSelector.Layer;
 import org.trestle.bridge.janus.SdpSanitizer.MalformedSdpException;
 import org.trestle.bridge.janus.api.JanusException;
@@ -185,7 +186,7 @@ final class FeedSubscription {
                 retries = 0;
                 onSuccess.run();
                 offer(offer);
-            } else if (JanusParticipant.unwrap(failure) instanceof JanusException refusal && refusal.isUnknownFeed()) {
+            } else if (FailureCauses.cause(failure) instanceof JanusException refusal && refusal.isUnknownFeed()) {
                 retry(wantedBefore);
             } else {
                 owner.failIf(failure);

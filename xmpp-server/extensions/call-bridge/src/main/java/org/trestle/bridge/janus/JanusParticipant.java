@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.bridge.call.CallParticipant;
 import org.trestle.bridge.call.HostedCall;
 import org.trestle.bridge.janus.SdpSanitizer.MalformedSdpException;
@@ -234,7 +234,7 @@ final class JanusParticipant {
      * rejoins after such an error.
      */
     private void refuse(Iq iq, Throwable failure) {
-        Throwable cause = unwrap(failure);
+        Throwable cause = FailureCauses.cause(failure);
         if (cause instanceof JanusException refusal && refusal.isInvalidSdp()) {
             call.refuseInvalid(participant, iq, "the media server rejected the session description");
         } else {
@@ -245,10 +245,6 @@ final class JanusParticipant {
                     "call {}: no media for {}: {}", call.id(), participant.jid().bare(), cause.getMessage());
             close();
         }
-    }
-
-    static Throwable unwrap(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     /**
@@ -360,7 +356,7 @@ final class JanusParticipant {
 
     void failIf(@Nullable Throwable failure) {
         if (failure != null) {
-            fail(String.valueOf(unwrap(failure).getMessage()));
+            fail(String.valueOf(FailureCauses.cause(failure).getMessage()));
         }
     }
 

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.NameLists;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.feature.roster.SharedRosterStore;
@@ -112,9 +112,7 @@ public final class SharedRosterSync {
     }
 
     private static String describe(List<String> accounts) {
-        int more = accounts.size() - MAX_LISTED_ACCOUNTS;
         return "the shared contacts do not fit into the rosters of "
-                + accounts.stream().limit(MAX_LISTED_ACCOUNTS).collect(Collectors.joining(", "))
-                + (more > 0 ? " and " + more + " more" : "");
+                + NameLists.abbreviate(accounts, MAX_LISTED_ACCOUNTS);
     }
 }

@@ -11,6 +11,7 @@ import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.accounts.MassSuspensionGuard;
 import org.trestle.auth.ldap.LdapUser;
 import org.trestle.auth.ldap.LdapUserListing;
+import org.trestle.base.text.NameLists;
 
 /**
  * The changes that make a domain's accounts match a listing of its LDAP directory. Deletions, and mass changes that may result from a
@@ -311,7 +312,6 @@ final class SyncPlan {
     }
 
     static String abbreviate(List<String> names) {
-        return String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES_SHOWN)))
-                + (names.size() > MAX_NAMES_SHOWN ? " and " + (names.size() - MAX_NAMES_SHOWN) + " more" : "");
+        return NameLists.abbreviate(names, MAX_NAMES_SHOWN);
     }
 }

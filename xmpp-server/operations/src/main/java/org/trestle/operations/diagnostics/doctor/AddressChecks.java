@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
+import org.trestle.base.text.NameLists;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
@@ -68,10 +69,7 @@ public record AddressChecks(
         }
         List<String> others = host.alternativesTo(choice.address());
         if (node.address().isAutomatic() && !others.isEmpty()) {
-            int more = others.size() - MAX_LISTED_ADDRESSES;
-            findings.add(chosen("not chosen: "
-                    + String.join(", ", others.subList(0, Math.min(others.size(), MAX_LISTED_ADDRESSES)))
-                    + (more > 0 ? " and " + more + " more" : "")));
+            findings.add(chosen("not chosen: " + NameLists.abbreviate(others, MAX_LISTED_ADDRESSES)));
         }
         RelayAddressPlan plan = relay.get();
         if (plan != null) {

@@ -2,7 +2,6 @@ package org.trestle.operations.diagnostics.probe;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -139,17 +138,8 @@ public final class PortProbe {
     private Set<InetAddress> addresses(Peer peer) {
         return Stream.of(peer.client().host(), peer.cluster().host())
                 .distinct()
-                .flatMap(host -> at(host).stream())
+                .flatMap(host -> parts.resolver().addressesOrNone(host).stream())
                 .collect(Collectors.toCollection(LinkedHashSet::new));
-    }
-
-    /** Resolves a host name. Returns an empty list if it does not resolve, because "dns check" reports that problem. */
-    private List<InetAddress> at(String host) {
-        try {
-            return List.of(parts.resolver().addresses(host));
-        } catch (UnknownHostException nowhere) {
-            return List.of();
-        }
     }
 
     CompletionStage<List<DiagnosticFinding>> check() {

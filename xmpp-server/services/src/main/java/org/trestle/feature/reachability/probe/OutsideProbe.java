@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.channels.UnsupportedAddressTypeException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -93,7 +92,7 @@ public final class OutsideProbe {
     /** Submits the report to a node over HTTPS, and returns the node's reply, or null if no node is reachable. */
     public ExternalProbeReportSender.@Nullable Reply submit(OutsideReport report) {
         Set<InetAddress> addresses = new LinkedHashSet<>(clientAddresses);
-        ticket.nodes().forEach(node -> addresses.addAll(addresses(node.host())));
+        ticket.nodes().forEach(node -> addresses.addAll(resolver.addressesOrNone(node.host())));
         addresses.removeIf(ticket.inside()::contains);
         return new ExternalProbeReportSender(ticket, threads).send(report, addresses);
     }
@@ -108,7 +107,7 @@ public final class OutsideProbe {
         addTargets(directTls.all(), true, targets, checks);
         if (startTls.all().isEmpty() && directTls.all().isEmpty()) {
             // Without SRV records, clients connect to the domain itself (RFC 6120 section 3.2.2).
-            List<InetAddress> fallback = startTls.answered() ? addresses(ascii) : List.of();
+            List<InetAddress> fallback = startTls.answered() ? resolver.addressesOrNone(ascii) : List.of();
             if (fallback.isEmpty()) {
                 checks.add(new OutsideCheck(
                         Subject.DNS,
@@ -134,7 +133,7 @@ public final class OutsideProbe {
             // DNS gave no usable address. Test the nodes' ports at the addresses that the cluster supplied, so that one
             // run reports all problems.
             for (ProbeTargetsAndCredentials.NodeEndpoints node : ticket.nodes()) {
-                addresses(node.host()).stream()
+                resolver.addressesOrNone(node.host()).stream()
                         .filter(address -> !ticket.inside().contains(address))
                         .forEach(address -> targets.put(new InetSocketAddress(address, node.clientPort()), false));
             }
@@ -183,7 +182,7 @@ public final class OutsideProbe {
 
     private List<OutsideCheck> joinName(String joinName) {
         String host = CallJoinPageHostCheck.host(joinName);
-        List<InetAddress> addresses = addresses(host);
+        List<InetAddress> addresses = resolver.addressesOrNone(host);
         if (addresses.isEmpty()) {
             return List.of(CallJoinPageHostCheck.unresolved(joinName));
         }
@@ -280,7 +279,7 @@ public final class OutsideProbe {
     private List<OutsideCheck> relayCertificate(
             ProbeTargetsAndCredentials.RelayEndpoints relay, InetSocketAddress target) {
         String name = relay.tlsHost();
-        if (!addresses(name).contains(target.getAddress())) {
+        if (!resolver.addressesOrNone(name).contains(target.getAddress())) {
             return List.of(OutsideCheck.failed(
                     Subject.DNS,
                     name,
@@ -323,14 +322,6 @@ public final class OutsideProbe {
 
     private SrvTargets srv(String service) {
         return SrvTargets.of(resolver, service).toCompletableFuture().join();
-    }
-
-    private List<InetAddress> addresses(String host) {
-        try {
-            return List.of(resolver.addresses(host));
-        } catch (UnknownHostException unknown) {
-            return List.of();
-        }
     }
 
     private List<OutsideCheck> concurrently(Stream<Supplier<List<OutsideCheck>>> tasks) {

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.AccessGrant.Kind;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.base.text.NameLists;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.live.SpaceCredentialReplacer;
@@ -125,10 +126,6 @@ final class SpaceAccess {
     private static String named(String label, List<MeetingSpace> spaces, Predicate<MeetingSpace> condition) {
         List<String> ids =
                 spaces.stream().filter(condition).map(MeetingSpace::joinId).toList();
-        int shown = Math.min(ids.size(), MAX_NAMED_SPACES);
-        return ids.isEmpty()
-                ? ""
-                : "; " + label + " " + String.join(", ", ids.subList(0, shown))
-                        + (shown < ids.size() ? " and " + (ids.size() - shown) + " more" : "");
+        return ids.isEmpty() ? "" : "; " + label + " " + NameLists.abbreviate(ids, MAX_NAMED_SPACES);
     }
 }

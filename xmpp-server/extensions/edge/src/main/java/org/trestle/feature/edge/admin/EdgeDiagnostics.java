@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -90,8 +89,9 @@ public final class EdgeDiagnostics implements AutoCloseable {
                 .filter(edge -> edge.isServing() && edge.link().relaying())
                 .toList();
         Map<String, CompletableFuture<AllocationProbe.Result>> probes = new HashMap<>();
-        serving.forEach(edge ->
-                probes.put(edge.edge().name(), start(() -> parts.control().probeRelay(edge.link()))));
+        serving.forEach(edge -> probes.put(
+                edge.edge().name(),
+                BoundedExecutors.supply(threads, () -> parts.control().probeRelay(edge.link()))));
         parts.certificates().reload();
         Map<String, ServerIdentity> published = parts.certificates().byName();
         List<String> innerNames = parts.innerNames().get();
@@ -132,7 +132,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
             }
         }
         Map<String, CompletableFuture<List<InetAddress>>> lookups = new HashMap<>();
-        names.forEach(name -> lookups.put(name, start(() -> addresses(name))));
+        names.forEach(name -> lookups.put(name, BoundedExecutors.supply(threads, () -> addresses(name))));
         long dnsDeadline = System.nanoTime() + Math.min(DNS_TIMEOUT.toNanos(), deadline - System.nanoTime());
         Map<String, List<InetAddress>> resolved = new HashMap<>();
         lookups.forEach((name, lookup) ->
@@ -146,14 +146,6 @@ public final class EdgeDiagnostics implements AutoCloseable {
         } catch (UnknownHostException unknown) {
             // A name that does not resolve is not an error, because the internal DNS need not know the public names.
             return List.of();
-        }
-    }
-
-    private <T> CompletableFuture<T> start(Supplier<T> task) {
-        try {
-            return CompletableFuture.supplyAsync(task, threads);
-        } catch (RejectedExecutionException busy) {
-            return CompletableFuture.failedFuture(busy);
         }
     }
 
