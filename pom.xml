@@ -51,30 +51,31 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.1</archunit.version>
     <atomix.version>3.1.12</atomix.version>
     <acme4j.version>4.0.0</acme4j.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <babbler.version>0.8.2</babbler.version>
-    <blockhound.version>1.0.18.RELEASE</blockhound.version>
+    <blockhound.version>1.0.19.RELEASE</blockhound.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-io.version>2.22.0</commons-io.version>
     <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <guava.version>33.8.0-jre</guava.version>
-    <helm.version>0.0.15</helm.version>
+    <helm.version>0.0.21</helm.version>
+    <!-- The client libraries in the system tests need these two versions. -->
     <jaxb.version>2.3.9</jaxb.version>
     <libidn.version>1.15</libidn.version>
     <whack.version>3.1.0</whack.version>
-    <keycloak.version>26.4.0</keycloak.version>
+    <keycloak.version>26.8.4</keycloak.version>
     <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
-    <nimbus.version>11.39</nimbus.version>
+    <nimbus.version>11.39.1</nimbus.version>
     <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jline.version>4.7.1</jline.version>
@@ -82,29 +83,30 @@
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <precis.version>1.1.0</precis.version>
     <!-- The version that Micrometer requires. -->
     <prometheus.version>1.10.0</prometheus.version>
     <scram.version>3.4</scram.version>
     <slf4j.version>2.0.20</slf4j.version>
     <sqlite.version>3.55.0.0</sqlite.version>
-    <sshd.version>2.20.1</sshd.version>
+    <sshd.version>2.21.0</sshd.version>
+    <!-- The newest version that includes Smack's integration tests. -->
     <smack.version>4.5.0-beta5</smack.version>
 
     <assembly.plugin.version>3.8.0</assembly.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
-    <enforcer.plugin.version>3.7.0</enforcer.plugin.version>
-    <!-- The newest version with complete native libraries; netty-bom specifies the same one. -->
-    <tcnative.version>2.0.85.Final</tcnative.version>
+    <enforcer.plugin.version>3.8.0</enforcer.plugin.version>
+    <!-- The version that netty-bom specifies. -->
+    <tcnative.version>2.0.86.Final</tcnative.version>
     <palantir.version>2.103.0</palantir.version>
-    <spotless.plugin.version>3.11.0</spotless.plugin.version>
+    <spotless.plugin.version>3.12.0</spotless.plugin.version>
     <jdeb.version>1.15</jdeb.version>
-    <exec.plugin.version>3.6.4</exec.plugin.version>
-    <license.plugin.version>2.7.0</license.plugin.version>
+    <exec.plugin.version>3.8.1</exec.plugin.version>
+    <license.plugin.version>2.11.1</license.plugin.version>
     <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
-    <surefire.plugin.version>3.6.1</surefire.plugin.version>
+    <surefire.plugin.version>3.7.0</surefire.plugin.version>
 
     <!-- The JUnit tag expression of the tests that run, and the tiers that it omits. The profiles of the other tiers replace both. -->
     <test.tags>!(slow | system | browser | release | kubernetes)</test.tags>
@@ -438,6 +440,7 @@
         <artifactId>commons-csv</artifactId>
         <version>1.14.1</version>
       </dependency>
+      <!-- Atomix writes the Raft log with Kryo 4, and Kryo 5 has another format. -->
       <dependency>
         <groupId>com.esotericsoftware</groupId>
         <artifactId>kryo</artifactId>
@@ -744,12 +747,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -762,7 +765,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -814,10 +817,10 @@
                   </excludedScopes>
                 </dependencyConvergence>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.6.3,)</version>
+                  <version>[3.10.0,)</version>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>
