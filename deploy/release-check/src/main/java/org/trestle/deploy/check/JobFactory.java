@@ -16,6 +16,8 @@ final class JobFactory {
     static final String OPENS =
             "--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED";
     static final String SHORT_LIVED = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    static final String QUICK_LOADING =
+            "-XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
     static final String IPV4 = "-Djava.net.preferIPv4Stack=true";
     static final String IPV6 = "-Djava.net.preferIPv4Stack=false";
     static final String FUZZ = "-Djazzer.hooks=false";
@@ -93,7 +95,8 @@ final class JobFactory {
         boolean isAlone = tests.stream()
                 .anyMatch(test -> test.tags().contains("alone") || test.tags().contains("browser"));
         String special = className.endsWith("FuzzTest") ? FUZZ : ipv6 ? IPV6 : IPV4;
-        String options = String.join(" ", "-ea", SHORT_LIVED, special, startsNodes ? "-Dtrestle.shipped=true" : OPENS);
+        String options = String.join(
+                " ", "-ea", SHORT_LIVED, special, startsNodes ? "-Dtrestle.shipped=true" : OPENS + " " + QUICK_LOADING);
 
         List<String> command = new ArrayList<>(List.of(options.split(" ")));
         command.add("-Dbasedir=" + sources.root().resolve(module.directory()));

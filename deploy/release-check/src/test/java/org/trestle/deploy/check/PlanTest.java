@@ -66,7 +66,8 @@ final class PlanTest {
         String poms = Files.readString(Path.of("../../pom.xml")) + Files.readString(Path.of("../system-tests/pom.xml"));
         for (String expected : List.of(
                 "<trestle.opens>" + JobFactory.OPENS + "<",
-                "} ${trestle.opens} " + JobFactory.SHORT_LIVED + " " + JobFactory.IPV4 + "</argLine>",
+                "} ${trestle.opens} " + JobFactory.SHORT_LIVED + " " + JobFactory.QUICK_LOADING + " " + JobFactory.IPV4
+                        + "</argLine>",
                 "<argLine>${trestle.opens} " + JobFactory.SHORT_LIVED + " " + JobFactory.IPV6 + "<",
                 "<argLine>${trestle.opens} " + JobFactory.SHORT_LIVED + " " + JobFactory.FUZZ + "<",
                 "<argLine>" + JobFactory.SHORT_LIVED + " " + JobFactory.IPV4 + "<")) {
