@@ -24,14 +24,13 @@ jobs:
         debian: [12, 13]
         tier: ${{ fromJSON(github.event_name == 'schedule' && '["slow", "system", "browser", "release", "extended", "kubernetes"]' || '[""]') }}
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates curl procps python3 default-jdk-headless
+      - run: apt-get update && apt-get install -y git ca-certificates curl procps python3
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The upgrade tests build the earlier releases.
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
-      - if: matrix.tier == 'release' || matrix.tier == 'extended' || matrix.tier == 'kubernetes'
-        uses: actions/setup-java@v5
+      - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25}
       - run: .ci/run ${{ matrix.tier }}
       - if: matrix.tier == 'release'
@@ -43,12 +42,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - {host: ubuntu-24.04, java: 17}
-          - {host: ubuntu-24.04, java: 21}
-          - {host: ubuntu-24.04-arm, java: 17}
+        host: [ubuntu-24.04, ubuntu-24.04-arm]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: '${{ matrix.java }}', cache: maven}
+        with: {distribution: temurin, java-version: 25, cache: maven}
       - run: .ci/run default

@@ -1,9 +1,5 @@
 // An xmpp.js component with the library's defaults, which sends nothing by itself; see IdleComponent.java.
-import { setDefaultAutoSelectFamily } from "node:net";
 import { component } from "@xmpp/component";
-
-// Try all addresses of the host, which is the default from Node.js 20.
-setDefaultAutoSelectFamily(true);
 
 const [host, domain] = process.argv.slice(2);
 const bridge = component({ service: `xmpp://${host}:5223`, domain, password: process.env.SECRET });

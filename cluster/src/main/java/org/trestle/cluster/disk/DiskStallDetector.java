@@ -89,10 +89,9 @@ public final class DiskStallDetector implements AutoCloseable {
         return detector;
     }
 
-    @SuppressWarnings("deprecation") // Thread.threadId, which replaces getId, requires Java 19.
     static long cpuNanosOf(Thread thread) {
         return thread.getState() == Thread.State.RUNNABLE
-                ? ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId())
+                ? ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId())
                 : IDLE;
     }
 

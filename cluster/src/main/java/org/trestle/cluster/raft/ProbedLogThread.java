@@ -20,10 +20,9 @@ final class ProbedLogThread implements WatchedThread {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // Thread.threadId, which replaces getId, requires Java 19.
     public void execute(Runnable probe) {
         executor.execute(() -> {
-            threadId = Thread.currentThread().getId();
+            threadId = Thread.currentThread().threadId();
             probes.incrementAndGet();
             probe.run();
         });

@@ -1,10 +1,9 @@
 package org.trestle.net;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import javax.net.ssl.ExtendedSSLSession;
+import javax.net.ssl.SSLKeyException;
 import javax.net.ssl.SSLSession;
 import org.bouncycastle.crypto.ExtendedDigest;
 import org.bouncycastle.crypto.digests.SHA256Digest;
@@ -14,35 +13,15 @@ import org.bouncycastle.crypto.params.HKDFParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exports keying material (RFC 5705) for the {@code tls-exporter} channel binding (RFC 9266). The JDK's API exists only
- * in Java 25 and later, so it is called by reflection. For BoringSSL, this class derives the value itself.
+ * Exports keying material (RFC 5705) for the {@code tls-exporter} channel binding (RFC 9266). For BoringSSL, this
+ * class derives the value itself.
  */
 public final class TlsExporter {
     public static final String TYPE = "tls-exporter";
 
-    private static final String METHOD = "exportKeyingMaterialData";
     private static final String LABEL = "EXPORTER-Channel-Binding";
     private static final int OCTETS = 32;
     private static final int SHA384_OCTETS = 48;
-    private static final @Nullable Method EXPORT = find();
-
-    /**
-     * Caches, for each {@code SSLSession} class, whether it supports exporting keying material. It does if it overrides
-     * the JDK's default export method, which only throws.
-     */
-    private static final ClassValue<Boolean> EXPORTING = new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> kind) {
-            for (Class<?> each = kind; each != null && each != ExtendedSSLSession.class; each = each.getSuperclass()) {
-                for (Method method : each.getDeclaredMethods()) {
-                    if (method.getName().equals(METHOD)) {
-                        return true;
-                    }
-                }
-            }
-            return false;
-        }
-    };
 
     private TlsExporter() {}
 
@@ -51,19 +30,16 @@ public final class TlsExporter {
      * the extended master secret (RFC 9266), and the session does not reveal whether that extension was negotiated.
      */
     public static boolean offeredBy(SSLSession session) {
-        return EXPORT != null
-                && session instanceof ExtendedSSLSession
-                && session.getProtocol().equals("TLSv1.3")
-                && EXPORTING.get(session.getClass());
+        return data(session) != null;
     }
 
     public static byte @Nullable [] data(SSLSession session) {
-        if (EXPORT == null || !offeredBy(session)) {
-            return null;
-        }
         try {
-            return (byte[]) EXPORT.invoke(session, LABEL, new byte[0], OCTETS);
-        } catch (IllegalAccessException | InvocationTargetException notGiven) {
+            return session instanceof ExtendedSSLSession extended
+                            && session.getProtocol().equals("TLSv1.3")
+                    ? extended.exportKeyingMaterialData(LABEL, new byte[0], OCTETS)
+                    : null;
+        } catch (UnsupportedOperationException | SSLKeyException notExported) {
             return null;
         }
     }
@@ -91,13 +67,5 @@ public final class TlsExporter {
         byte[] output = new byte[octets];
         generator.generateBytes(output, 0, octets);
         return output;
-    }
-
-    private static @Nullable Method find() {
-        try {
-            return ExtendedSSLSession.class.getMethod(METHOD, String.class, byte[].class, int.class);
-        } catch (NoSuchMethodException olderPlatform) {
-            return null;
-        }
     }
 }

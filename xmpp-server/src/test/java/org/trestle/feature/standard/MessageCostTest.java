@@ -37,7 +37,7 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     /** The number of event loops that serve the occupants of {@link #meeting}. */
     private static final int MEETING_LOOPS = 3;
 
-    /** Without {@code sun.misc.Unsafe}, which is its default from Java 25 on, Netty allocates a view for each copy of a direct buffer. */
+    /** Without {@code sun.misc.Unsafe}, which is its default, Netty allocates a view for each copy of a direct buffer. */
     private static final int VIEW_BYTES_PER_FRAME = PlatformDependent.hasUnsafe() ? 0 : 200;
 
     /**

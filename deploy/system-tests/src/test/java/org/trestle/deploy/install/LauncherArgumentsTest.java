@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,7 @@ final class LauncherArgumentsTest {
     @BeforeEach
     void programs() throws IOException {
         Files.createDirectories(home.resolve("java/bin"));
-        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"25.0.1\"\n");
         executable(home.resolve("java/bin/java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
         Files.createDirectories(home.resolve("bin"));
         executable(home.resolve("bin/trestle"), Files.readString(Path.of("src/dist/bin/program")));
@@ -116,7 +115,7 @@ final class LauncherArgumentsTest {
         String cache = "-XX:" + option + "=" + Files.createFile(lib.resolve(file));
         String compactHeaders = "-XX:+UseCompactObjectHeaders";
         Files.writeString(lib.resolve("core.jar"), "classes");
-        Files.writeString(lib.resolve("prepare"), "echo \"$4\" >\"$1/lib/" + file + ".origin\"");
+        Files.writeString(lib.resolve("prepare"), "echo \"$3\" >\"$1/lib/" + file + ".origin\"");
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"25.0.3\"\n");
         assertFalse(javaArguments("run").contains(cache));
 
@@ -135,17 +134,27 @@ final class LauncherArgumentsTest {
         Files.writeString(lib.resolve("core.jar"), "changed");
         assertFalse(javaArguments("run").contains(cache));
         assertTrue(javaArguments("run").get(0).contains("trestle prepare"));
+    }
 
-        javaArguments("prepare");
-        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
-        assertTrue(Collections.disjoint(javaArguments("run"), List.of(cache, compactHeaders)));
+    @Test
+    void anOlderJavaIsRefusedWithTheRemedy() throws Exception {
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"21.0.8\"\n");
+        Shell.Result refused = Shell.tryRun(
+                "env",
+                "JAVA_HOME=" + home.resolve("java"),
+                home.resolve("bin/trestle").toString(),
+                "run");
+        assertEquals(1, refused.exit(), refused.text());
+        assertTrue(
+                refused.text().matches("(?s).*needs Java 25 or newer.* is 21.0.8.*Install a newer one.*"),
+                refused.text());
     }
 
     /** Java ignores a cache after each of these changes, without a message. */
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "echo JAVA_RUNTIME_VERSION=17.0.1+2 >>java/release",
+                "echo JAVA_RUNTIME_VERSION=25.0.1+2 >>java/release",
                 "touch -d 2001-01-01 java/lib/server/libjvm.so",
                 "touch java/lib/server/classes.jsa",
                 "touch -d 2001-01-01 lib/core.jar"
@@ -154,7 +163,7 @@ final class LauncherArgumentsTest {
         Shell.run("env", "-C", home.toString(), "sh", "-ec", """
                 mkdir -p lib java/lib/server
                 touch lib/core.jar lib/classes.jsa java/lib/server/libjvm.so
-                echo 'echo "$4" >"$1/lib/classes.jsa.origin"' >lib/prepare""");
+                echo 'echo "$3" >"$1/lib/classes.jsa.origin"' >lib/prepare""");
         javaArguments("prepare");
         assertFalse(javaArguments("run").get(0).contains("trestle prepare"));
 
@@ -180,12 +189,12 @@ final class LauncherArgumentsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"21.0.8, ''", "25.0.3, allow", "26, deny", "28-ea, deny"})
+    @CsvSource({"25.0.3, allow", "26, deny", "28-ea, deny"})
     void eachJavaGetsTheOptionsThatPreventItsWarnings(String version, String unsafe) throws Exception {
         Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"" + version + "\"\n");
         List<String> arguments = javaArguments("run");
         assertEquals(
-                unsafe.isEmpty() ? List.of() : List.of("--sun-misc-unsafe-memory-access=" + unsafe),
+                List.of("--sun-misc-unsafe-memory-access=" + unsafe),
                 arguments.stream().filter(each -> each.startsWith("--sun-misc")).toList());
         assertEquals(unsafe.equals("deny"), arguments.contains("--enable-final-field-mutation=ALL-UNNAMED"));
     }
@@ -193,7 +202,7 @@ final class LauncherArgumentsTest {
     @ParameterizedTest
     @CsvSource({"Debian, true", "Eclipse Adoptium, true", "Oracle Corporation, false"})
     void onlyOraclesJavaChecksTheSignatureOfBouncyCastle(String vendor, boolean usesBootClassPath) throws Exception {
-        Files.writeString(home.resolve("java/release"), "IMPLEMENTOR=\"" + vendor + "\"\nJAVA_VERSION=\"21.0.8\"\n");
+        Files.writeString(home.resolve("java/release"), "IMPLEMENTOR=\"" + vendor + "\"\nJAVA_VERSION=\"25.0.3\"\n");
         List<String> arguments = javaArguments("run");
         assertEquals(usesBootClassPath, arguments.stream().anyMatch(each -> each.startsWith("-Xbootclasspath")));
         assertFalse(arguments.contains(""), "Java would take an empty argument for the main class");

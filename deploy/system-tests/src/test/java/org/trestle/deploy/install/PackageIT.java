@@ -25,6 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,7 +49,8 @@ final class PackageIT {
     private List<String> inside;
 
     @BeforeEach
-    void copy() throws Exception {
+    void copy(TestInfo test) throws Exception {
+        boolean isDebian12 = test.getTags().contains(RootOverlay.DEBIAN_12);
         Programs.need("ip", "dpkg");
         Namespaces network;
         Path place = Files.createTempDirectory("trestle-it-");
@@ -56,7 +58,7 @@ final class PackageIT {
         machine = place.resolve("machine");
         try {
             network = closing.add(Namespaces.open());
-            RootOverlay.mount(place, closing);
+            RootOverlay.mount(place, closing, List.of(), isDebian12 ? RootOverlay.DEBIAN_12 : RootOverlay.DEBIAN_13);
             mount(machine.resolve("proc"), "-t", "proc", "proc");
             mount(machine.resolve("dev"), "--bind", "/dev");
             mount(machine.resolve("run"), "-t", "tmpfs", "tmpfs"); // The overlay has no running systemd.
@@ -67,7 +69,8 @@ final class PackageIT {
         inside = new ArrayList<>(network.wrapper(1));
         inside.addAll(List.of("chroot", machine.toString()));
         inside.addAll(SystemdMachines.ENVIRONMENT);
-        runInside("apt-get", "install", "default-jre-headless", "adduser", "curl", "openssl");
+        String java = isDebian12 ? "default-jre-headless" : "openjdk-25-jre-headless";
+        runInside("apt-get", "install", java, "adduser", "curl", "openssl");
     }
 
     @AfterEach
@@ -393,14 +396,7 @@ final class PackageIT {
 
     @Test
     void thePackageWithARuntimeReplacesTheOtherAndRunsOnItsOwnJava() throws Exception {
-        Path plain = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
-        String architecture = Shell.run("dpkg", "--print-architecture").strip();
-        Path complete = Path.of(plain.toString().replace("_all.deb", "_" + architecture + ".deb"));
-        assumeTrue(
-                Files.exists(complete),
-                "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them");
-        Files.copy(plain, machine.resolve("plain.deb"));
-        Files.copy(complete, machine.resolve("complete.deb"));
+        copyBothPackages();
         runInside("dpkg", "-i", "/plain.deb");
         runInside("dpkg", "-i", "/complete.deb");
 
@@ -415,6 +411,39 @@ final class PackageIT {
         stop(node);
         runInside("dpkg", "-r", "trestle");
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "the runtime is removed");
+    }
+
+    @Test
+    @Tag(RootOverlay.DEBIAN_12)
+    void aHostWithoutJava25KeepsItsNodeUntilItGetsThePackageWithARuntime() throws Exception {
+        copyBothPackages();
+        Files.copy(ReleasedBuild.LAST.debian(), machine.resolve("released.deb"));
+        runInside("dpkg", "-i", "/released.deb");
+        Process released = start();
+        runInside("xmpp", "domain", "example.com");
+
+        String refusal = runInside("sh", "-c", "! apt-get install /plain.deb 2>&1");
+        assertTrue(refusal.contains("openjdk-25-jre-headless"), refusal);
+        assertTrue(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
+        assertTrue(runInside("xmpp", "status").contains("example.com"));
+
+        stop(released);
+        runInside("dpkg", "-i", "/complete.deb");
+        Process upgraded = start();
+        assertFalse(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
+        assertTrue(runInside("xmpp", "status").contains("example.com"));
+        stop(upgraded);
+    }
+
+    private void copyBothPackages() throws IOException, InterruptedException {
+        Path plain = ReleasedBuild.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
+        String architecture = Shell.run("dpkg", "--print-architecture").strip();
+        Path complete = Path.of(plain.toString().replace("_all.deb", "_" + architecture + ".deb"));
+        assumeTrue(
+                Files.exists(complete),
+                "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them");
+        Files.copy(plain, machine.resolve("plain.deb"));
+        Files.copy(complete, machine.resolve("complete.deb"));
     }
 
     /** Runs the remaining commands of docs/how-to/spaces.md, and kills the bridge, which systemd must restart. */

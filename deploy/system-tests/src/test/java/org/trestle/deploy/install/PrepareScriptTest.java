@@ -41,6 +41,14 @@ final class PrepareScriptTest {
 
     private Shell.Result prepare(String variable, String origin) throws Exception {
         return Shell.tryRun(
-                "env", variable, "sh", "src/dist/lib/prepare", home.toString(), "java", "17", origin, "--if-outdated");
+                "env",
+                variable,
+                "sh",
+                "src/dist/lib/prepare",
+                home.toString(),
+                "java",
+                origin,
+                "--quick",
+                "--if-outdated");
     }
 }

@@ -47,7 +47,7 @@ final class GuideMachines {
         volume = Files.createDirectory(scratch.resolve("volume"));
         sshKey = scratch.resolve("id_ed25519");
         Shell.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", sshKey.toString());
-        String layer = Shell.run("system-tests/src/test/sh/guide-layer", System.getProperty("trestle.debian", ""))
+        String layer = Shell.run("system-tests/src/test/sh/guide-layer")
                 .lines()
                 .reduce((earlier, later) -> later)
                 .orElseThrow();

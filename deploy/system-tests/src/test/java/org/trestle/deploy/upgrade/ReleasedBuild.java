@@ -35,7 +35,7 @@ public enum ReleasedBuild {
     }
 
     /** Returns how {@code xmpp cluster status} shows the version of such a node. */
-    String reportedVersion() {
+    public String reportedVersion() {
         return name().substring(1).replace('_', '.') + " (commit " + commit + ")";
     }
 

@@ -32,8 +32,8 @@ public final class OpaqueStringProfile {
 
     /**
      * Normalizes the text to NFC. Characters that are not in Unicode 13 are left unchanged, and the text on each side
-     * of them is normalized separately. Java 17, the oldest supported version, knows only Unicode 13 and behaves in
-     * this way, so nodes on all Java versions get the same result.
+     * of them is normalized separately. A runtime that knows only Unicode 13 behaves in this way, so the
+     * result does not depend on the version of Java.
      */
     private static String composed(String text) {
         if (text.codePoints().allMatch(Unicode13Repertoire::has)) {

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The characters known to Java 17, the oldest supported runtime. Newer runtimes know more characters, and that must not
- * make two nodes normalize one name differently.
+ * The characters of Unicode 13, by which all stored names and passwords are normalized. Each release of Java knows more
+ * characters, and that must not change a stored name, or make two nodes normalize one name differently.
  */
 final class Unicode13Repertoire {
     private static final String MISSING = "not-in-unicode-13.txt";

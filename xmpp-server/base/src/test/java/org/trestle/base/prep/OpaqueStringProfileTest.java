@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.SplittableRandom;
+import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,16 +72,16 @@ final class OpaqueStringProfileTest {
         assertTrue(taken > 5_000, "compared: " + taken);
     }
 
-    /** The oldest supported Java defines the table, and newer versions know all of its characters. */
+    /** Stored names depend on the table, so it must never change. The digest is that of the characters which Java 17 knows. */
     @Test
-    void theUnicodeTableMatchesTheOldestSupportedJava() {
-        boolean oldest = Runtime.version().feature() == 17;
+    void theUnicodeTableIsThatOfUnicode13() {
+        CRC32 digest = new CRC32();
         for (int point = 0; point <= Character.MAX_CODE_POINT; point++) {
-            boolean known = Character.getType(point) != Character.UNASSIGNED;
-            if (oldest || !known) {
-                assertEquals(known, Unicode13Repertoire.has(point), Integer.toHexString(point));
-            }
+            boolean isInTable = Unicode13Repertoire.has(point);
+            digest.update(isInTable ? 1 : 0);
+            assertTrue(Character.isDefined(point) || !isInTable, Integer.toHexString(point));
         }
+        assertEquals(3266019918L, digest.getValue());
         assertTrue(Unicode13Repertoire.has('a')
                 && !Unicode13Repertoire.has(0x378)
                 && Unicode13Repertoire.has(0x37a)

@@ -138,7 +138,7 @@ final class ConnectionEndTest {
                         tcp.setSoLinger(true, 0);
                         tcp.close();
                     }
-                    return Thread.currentThread().getId();
+                    return Thread.currentThread().threadId();
                 })
                 .get();
         awaitEnd(stream);

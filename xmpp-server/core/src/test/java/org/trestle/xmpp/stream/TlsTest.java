@@ -87,10 +87,9 @@ final class TlsTest {
     }
 
     @Test
-    void prefersTheJdkWhenItExportsKeys() throws Exception {
+    void prefersBoringSslIfItsLibraryLoads() throws Exception {
         assertEquals(SslProvider.JDK, Provider.JDK.chosen());
-        boolean boring = OpenSsl.isAvailable() && Runtime.version().feature() < 25;
-        assertEquals(boring ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK, Provider.AUTO.chosen());
+        assertEquals(OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK, Provider.AUTO.chosen());
         if (!OpenSsl.isAvailable()) {
             assertThrows(SSLException.class, Provider.OPENSSL::chosen);
         }
@@ -126,20 +125,16 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void offersTlsExporterWhereSupported(Provider provider) throws Exception {
-        boolean known = Runtime.version().feature() >= 25; // The client always uses the JDK.
-        boolean exported = provider == Provider.OPENSSL || known;
+    void offersTlsExporterWithTls13(Provider provider) throws Exception {
         try (Wire client = client(provider, List.of())) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(
-                    exported ? List.of("tls-exporter", "tls-server-end-point") : List.of("tls-server-end-point"),
+                    List.of("tls-exporter", "tls-server-end-point"),
                     channel().bindings().types());
             byte[] ours = channel().bindings().data("tls-exporter");
-            assertEquals(exported, ours != null && ours.length == 32);
-            if (known) {
-                assertArrayEquals(TlsExporter.data(client.session()), ours);
-            }
+            assertEquals(32, ours.length);
+            assertArrayEquals(TlsExporter.data(client.session()), ours);
         }
         try (Wire client = connect()) {
             client.startTlsOf(List.of("TLSv1.2"));

@@ -3,6 +3,7 @@ package org.trestle.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.net.MalformedURLException;
+import java.net.URI;
 import java.net.URL;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,8 +79,9 @@ public final class ConfigFile {
     /** Loads the defaults from this class's own jar, ignoring other files of that name on the class path. */
     private static Config reference() {
         URL own = Objects.requireNonNull(ConfigFile.class.getResource("ConfigFile.class"));
+        String jar = own.toString().substring(0, own.toString().lastIndexOf("org/trestle/"));
         try {
-            return ConfigFactory.parseURL(new URL(own, "../../../../reference.conf"));
+            return ConfigFactory.parseURL(URI.create(jar + "reference.conf").toURL());
         } catch (MalformedURLException impossible) {
             throw new IllegalStateException(impossible);
         }

@@ -2,6 +2,7 @@ package org.trestle.runtime.process;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLStreamHandler;
@@ -45,7 +46,7 @@ final class OpenLibraries extends ClassLoader {
     public Enumeration<URL> getResources(String name) throws IOException {
         List<URL> found = new ArrayList<>();
         for (URL resource : Collections.list(super.getResources(name))) {
-            found.add(new URL(null, resource.toString(), new CachedResource(resource)));
+            found.add(URL.of(URI.create(resource.toString()), new CachedResource(resource)));
         }
         return Collections.enumeration(found);
     }

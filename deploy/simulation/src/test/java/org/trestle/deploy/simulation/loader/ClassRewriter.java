@@ -17,7 +17,7 @@ import org.trestle.deploy.simulation.runtime.Substitutes;
 /**
  * Removes every source of nondeterminism from a class by redirecting it to {@link Substitutes}, and applies the
  * {@link Patches}. The server therefore needs no switches for the simulation. The copy of ASM in ArchUnit is used because
- * Atomix brings a version of ASM that cannot read Java 17.
+ * Atomix brings a version of ASM that cannot read current class files.
  */
 final class ClassRewriter extends ClassVisitor implements Opcodes {
     private static final String SUBSTITUTES = Type.getInternalName(Substitutes.class);
