@@ -974,7 +974,7 @@
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:DefaultLocale:WARN</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:InlineFormatString:OFF -Xep:DefaultLocale:WARN</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>

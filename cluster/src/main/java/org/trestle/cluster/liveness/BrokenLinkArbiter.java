@@ -143,7 +143,8 @@ final class BrokenLinkArbiter {
      * for longer.
      */
     private Comparator<NodeId> preference() {
-        return Comparator.comparing((NodeId member) -> confirmedLinksOf(member).size())
+        return Comparator.comparingInt(
+                        (NodeId member) -> confirmedLinksOf(member).size())
                 .thenComparing(member -> !member.equals(self))
                 .thenComparing(member -> !members.siteOf(member).equals(members.siteOf(self)))
                 .thenComparing(member -> !standbys.acceptsReplicas(member))

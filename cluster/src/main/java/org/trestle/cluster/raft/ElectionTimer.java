@@ -74,6 +74,7 @@ final class ElectionTimer {
      * that first checks when the leader was last heard. The replacement lasts until Atomix restarts its own timer. Runs
      * on an event loop.
      */
+    @SuppressWarnings("ReferenceEquality")
     void onHeartbeat() {
         if (own == null || running(raft.getRaftRole()) != own) {
             raft.getThreadContext().execute(this::replace);
@@ -88,6 +89,7 @@ final class ElectionTimer {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void replace() {
         // Replace Atomix's election timer only while a leader is known. Without a leader, the timer drives an election
         // in progress and must keep running.
@@ -127,6 +129,7 @@ final class ElectionTimer {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void onTimeout(FollowerRole role, long timeoutNanos) {
         if (raft.getRaftRole() != role || running(role) != own) {
             return;

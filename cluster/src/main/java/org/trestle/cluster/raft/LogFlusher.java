@@ -99,6 +99,7 @@ final class LogFlusher {
     }
 
     /** Notes a write. A new segment is flushed at once, so that only its first entry can reach the disk without its header. */
+    @SuppressWarnings("ReferenceEquality")
     void written() {
         changes++;
         if (currentChannel() != segment) {
@@ -216,6 +217,7 @@ final class LogFlusher {
      * Returns the current segment for a flush, and keeps zeros written ahead of its data. A segment is a sparse file, in which a write to
      * a new block also changes metadata, and costs a second write to the disk.
      */
+    @SuppressWarnings("ReferenceEquality")
     private FileChannel prepareSegment() throws IOException {
         FileChannel current = currentChannel();
         long end = current.position();

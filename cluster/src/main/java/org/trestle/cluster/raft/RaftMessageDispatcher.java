@@ -150,29 +150,30 @@ final class RaftMessageDispatcher {
             // leader would back off for up to a minute before contacting it.
             member.resetFailureCount();
         }
-        if (message instanceof AppendRequest request) {
-            dependencies.space.check();
-            return dependencies.appends.append(request, envelope.first(), envelope.leaseLimit());
-        } else if (message instanceof PollRequest request) {
-            return dependencies.preVotes.poll(request, envelope.first() == 1);
-        } else if (message instanceof VoteRequest request) {
-            return dependencies.preVotes.vote(request, envelope.first() == LeadershipTransfer.SUCCESSOR);
-        } else if (message instanceof InstallRequest request) {
-            dependencies.space.check();
-            if (request.term() >= raft.getTerm()) {
-                dependencies.clock.heardLeader(dependencies.timers.nanos(), 0, envelope.leaseLimit());
+        return switch (message) {
+            case AppendRequest request -> {
+                dependencies.space.check();
+                yield dependencies.appends.append(request, envelope.first(), envelope.leaseLimit());
             }
-            followLeaderOf(request.term());
-            return raft.getRaftRole().onInstall(request);
-        } else if (message instanceof ConfigureRequest request) {
-            followLeaderOf(request.term());
-            return dependencies.configurations.configure(request);
-        } else if (message instanceof String controlMessage) {
-            return controlMessage(from, controlMessage, envelope.first());
-        } else if (message instanceof CommandRequest request) {
-            return command(from, request, envelope.first() == BatchSequenceGuard.PIPELINED);
-        }
-        return member(message);
+            case PollRequest request -> dependencies.preVotes.poll(request, envelope.first() == 1);
+            case VoteRequest request ->
+                dependencies.preVotes.vote(request, envelope.first() == LeadershipTransfer.SUCCESSOR);
+            case InstallRequest request -> {
+                dependencies.space.check();
+                if (request.term() >= raft.getTerm()) {
+                    dependencies.clock.heardLeader(dependencies.timers.nanos(), 0, envelope.leaseLimit());
+                }
+                followLeaderOf(request.term());
+                yield raft.getRaftRole().onInstall(request);
+            }
+            case ConfigureRequest request -> {
+                followLeaderOf(request.term());
+                yield dependencies.configurations.configure(request);
+            }
+            case String controlMessage -> controlMessage(from, controlMessage, envelope.first());
+            case CommandRequest request -> command(from, request, envelope.first() == BatchSequenceGuard.PIPELINED);
+            default -> member(message);
+        };
     }
 
     /**
@@ -217,16 +218,15 @@ final class RaftMessageDispatcher {
     }
 
     private CompletableFuture<?> member(Object message) {
-        if (message instanceof JoinRequest request) {
-            return dependencies.replica.retired(MemberIds.node(request.member().memberId()))
-                    ? CompletableFuture.completedFuture(RaftMessageSender.RETIRED)
-                    : raft.getRaftRole().onJoin(request);
-        } else if (message instanceof ReconfigureRequest request) {
-            return raft.getRaftRole().onReconfigure(request);
-        } else if (message instanceof LeaveRequest request) {
-            return leave(request);
-        }
-        return client(message);
+        return switch (message) {
+            case JoinRequest request ->
+                dependencies.replica.retired(MemberIds.node(request.member().memberId()))
+                        ? CompletableFuture.completedFuture(RaftMessageSender.RETIRED)
+                        : raft.getRaftRole().onJoin(request);
+            case ReconfigureRequest request -> raft.getRaftRole().onReconfigure(request);
+            case LeaveRequest request -> leave(request);
+            default -> client(message);
+        };
     }
 
     private CompletableFuture<?> leave(LeaveRequest request) {

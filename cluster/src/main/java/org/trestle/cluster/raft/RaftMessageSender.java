@@ -102,14 +102,12 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
 
     @Override
     public <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
-        if (message instanceof AppendRequest request) {
-            return sendAsLeader(request.term(), to, message, answer);
-        } else if (message instanceof ConfigureRequest request) {
-            return sendAsLeader(request.term(), to, message, answer);
-        } else if (message instanceof InstallRequest request) {
-            return sendAsLeader(request.term(), to, message, answer);
-        }
-        return sendNow(to, message, answer);
+        return switch (message) {
+            case AppendRequest request -> sendAsLeader(request.term(), to, message, answer);
+            case ConfigureRequest request -> sendAsLeader(request.term(), to, message, answer);
+            case InstallRequest request -> sendAsLeader(request.term(), to, message, answer);
+            default -> sendNow(to, message, answer);
+        };
     }
 
     /** Runs on the Raft thread. */

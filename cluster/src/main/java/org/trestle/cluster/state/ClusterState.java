@@ -105,58 +105,59 @@ public final class ClusterState implements StateMachine {
     }
 
     private StateMachineResult run(long index, Command command) {
-        if (command instanceof Command.Write write) {
-            StateMachineResult reply = tables.apply(index, write.change());
-            if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
-                limit();
+        return switch (command) {
+            case Command.Write write -> {
+                StateMachineResult reply = tables.apply(index, write.change());
+                if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
+                    limit();
+                }
+                yield reply;
             }
-            return reply;
-        } else if (command instanceof Command.WriteInEpoch write) {
-            return isFromOwner(write) ? run(index, new Command.Write(write.change())) : deposed(index);
-        } else if (command instanceof Command.WriteRecords write) {
-            if (write.write() instanceof Command.WriteInEpoch inEpoch && !isFromOwner(inEpoch)) {
-                return deposed(index);
+            case Command.WriteInEpoch write ->
+                isFromOwner(write) ? run(index, new Command.Write(write.change())) : deposed(index);
+            case Command.WriteRecords write -> {
+                if (write.write() instanceof Command.WriteInEpoch inEpoch && !isFromOwner(inEpoch)) {
+                    yield deposed(index);
+                }
+                StateMachineResult reply = records.apply(index, write);
+                if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
+                    limit();
+                }
+                yield reply;
             }
-            StateMachineResult reply = records.apply(index, write);
-            if (ReplicatedStateMemoryBudget.writesMemberRows(write.change())) {
-                limit();
+            case Command.WriteStaged staged -> {
+                StateMachineResult reply = StagedTableChangeApplier.apply(index, staged, tables);
+                budget.level(level());
+                yield reply;
             }
-            return reply;
-        } else if (command instanceof Command.WriteStaged staged) {
-            StateMachineResult reply = StagedTableChangeApplier.apply(index, staged, tables);
-            budget.level(level());
-            return reply;
-        } else if (command instanceof Command.WriteStagedInEpoch write) {
-            return nodes.current(write.node(), write.epoch()) ? run(index, write.staged()) : deposed(index);
-        } else if (command instanceof Command.Bind bind) {
-            return nodes.current(bind.node(), bind.epoch()) ? sessions.bind(index, bind) : deposed(index);
-        } else if (command instanceof Command.BindFree free) {
-            Command.Bind bind = free.bind();
-            return nodes.current(bind.node(), bind.epoch()) ? sessions.bindFree(index, free) : deposed(index);
-        } else if (command instanceof Command.Update update) {
-            return nodes.current(update.node(), update.epoch()) ? sessions.update(index, update) : deposed(index);
-        } else if (command instanceof Command.Move move) {
-            return nodes.current(move.node(), move.epoch()) ? sessions.move(index, move) : deposed(index);
-        } else if (command instanceof Command.MoveFrom from) {
-            Command.Move move = from.move();
-            return nodes.current(move.node(), move.epoch()) ? sessions.moveFrom(index, from) : deposed(index);
-        } else if (command instanceof Command.Unbind unbind) {
-            return sessions.unbind(index, unbind);
-        } else if (command instanceof Command.Attach attach) {
-            return nodes.current(attach.node(), attach.epoch()) ? sessions.attach(index, attach) : deposed(index);
-        } else if (command instanceof Command.Detach detach) {
-            return sessions.detach(index, detach);
-        } else if (command instanceof Command.NodeUp up) {
-            return node(up.member().id(), nodes.up(index, up.member()), true);
-        } else if (command instanceof Command.NodeRecovered recovered) {
-            NodeId id = recovered.member().id();
-            return node(id, nodes.up(index, recovered.member()), id, true);
-        } else if (command instanceof Command.NodeLost lost) {
-            return node(lost.node(), nodes.lost(index, lost.node(), lost.epoch()), false);
-        } else {
-            NodeId gone = ((Command.NodeGone) command).node();
-            return node(gone, nodes.gone(index, gone), false);
-        }
+            case Command.WriteStagedInEpoch write ->
+                nodes.current(write.node(), write.epoch()) ? run(index, write.staged()) : deposed(index);
+            case Command.Bind bind ->
+                nodes.current(bind.node(), bind.epoch()) ? sessions.bind(index, bind) : deposed(index);
+            case Command.BindFree free -> {
+                Command.Bind bind = free.bind();
+                yield nodes.current(bind.node(), bind.epoch()) ? sessions.bindFree(index, free) : deposed(index);
+            }
+            case Command.Update update ->
+                nodes.current(update.node(), update.epoch()) ? sessions.update(index, update) : deposed(index);
+            case Command.Move move ->
+                nodes.current(move.node(), move.epoch()) ? sessions.move(index, move) : deposed(index);
+            case Command.MoveFrom from -> {
+                Command.Move move = from.move();
+                yield nodes.current(move.node(), move.epoch()) ? sessions.moveFrom(index, from) : deposed(index);
+            }
+            case Command.Unbind unbind -> sessions.unbind(index, unbind);
+            case Command.Attach attach ->
+                nodes.current(attach.node(), attach.epoch()) ? sessions.attach(index, attach) : deposed(index);
+            case Command.Detach detach -> sessions.detach(index, detach);
+            case Command.NodeUp up -> node(up.member().id(), nodes.up(index, up.member()), true);
+            case Command.NodeRecovered recovered -> {
+                NodeId id = recovered.member().id();
+                yield node(id, nodes.up(index, recovered.member()), id, true);
+            }
+            case Command.NodeLost lost -> node(lost.node(), nodes.lost(index, lost.node(), lost.epoch()), false);
+            case Command.NodeGone gone -> node(gone.node(), nodes.gone(index, gone.node()), false);
+        };
     }
 
     /**

@@ -236,20 +236,21 @@ final class ReplicatedTableState {
     private boolean holds(Precondition condition) {
         SortedRows table = table(condition.table());
         String key = condition.key();
-        if (condition instanceof Precondition.Count bounds) {
-            int count = key.isEmpty() && bounds.filter() instanceof RowFilter.All
-                    ? table.size()
-                    : Precondition.Range.of(bounds.table(), key, bounds.filter(), table.list(key))
-                            .count();
-            return count >= bounds.min() && count <= bounds.max();
-        } else if (condition instanceof Precondition.Range range) {
-            return range.equals(Precondition.Range.of(range.table(), key, range.filter(), table.list(key)));
-        } else if (condition instanceof Precondition.Version version) {
-            return version.equals(Precondition.Version.of(version.table(), key, table.get(key)));
-        } else if (condition instanceof Precondition.NumberReached reached) {
-            return reached.holdsFor(table.get(key));
-        }
-        return table.get(key) != null;
+        return switch (condition) {
+            case Precondition.Count bounds -> {
+                int count = key.isEmpty() && bounds.filter() instanceof RowFilter.All
+                        ? table.size()
+                        : Precondition.Range.of(bounds.table(), key, bounds.filter(), table.list(key))
+                                .count();
+                yield count >= bounds.min() && count <= bounds.max();
+            }
+            case Precondition.Range range ->
+                range.equals(Precondition.Range.of(range.table(), key, range.filter(), table.list(key)));
+            case Precondition.Version version ->
+                version.equals(Precondition.Version.of(version.table(), key, table.get(key)));
+            case Precondition.NumberReached reached -> reached.holdsFor(table.get(key));
+            default -> table.get(key) != null;
+        };
     }
 
     private static boolean isLater(byte[] number, @Nullable Row row) {

@@ -103,10 +103,12 @@ final class PeerLinkDependencies {
         this.epoll = epoll(group);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isControl(EventLoop loop) {
         return threads != null && threads.control() == loop;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isLog(EventLoop loop) {
         return threads != null && threads.log() == loop;
     }

@@ -97,6 +97,7 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
          * retransmitted request can create a second proxy for the same client. That happens if it arrives before the
          * receiving event loop has learned of the allocation.
          */
+        @SuppressWarnings("ReferenceEquality")
         private ProxyLeg current() {
             ProxyLeg known = legs.get(fiveTuple());
             if (known == null || known.targetLoop != targetLoop) {

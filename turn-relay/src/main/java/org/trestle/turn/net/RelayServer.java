@@ -255,6 +255,7 @@ public final class RelayServer {
      *
      * @return a stage that completes when the relay's handlers are installed
      */
+    @SuppressWarnings("ReferenceEquality")
     public CompletionStage<Void> adopt(Channel channel, AdoptedConnection info) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         for (RelayEventLoop loop : loops) {

@@ -119,6 +119,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == RELEASED) {
             loop.unauthenticated(leg);

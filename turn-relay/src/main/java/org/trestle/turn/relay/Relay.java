@@ -240,28 +240,26 @@ public final class Relay {
             return index;
         }
         int at;
-        switch (method) {
+        return switch (method) {
             case ALLOCATE -> {
                 at = message.find(AttributeType.RESERVATION_TOKEN);
-                return at >= 0 && message.length(at) == 8
+                yield at >= 0 && message.length(at) == 8
                         ? PortReservations.loopOf(message.bytes().getLong(at))
                         : index;
             }
             case REFRESH -> {
                 byte[] ticket = message.value(AttributeType.MOBILITY_TICKET);
                 int loop = ticket == null ? -1 : MobilityTickets.loopOf(ticket);
-                return loop >= 0 ? loop : index;
+                yield loop >= 0 ? loop : index;
             }
             case CONNECTION_BIND -> {
                 at = message.find(AttributeType.CONNECTION_ID);
-                return at >= 0 && message.length(at) == 4
+                yield at >= 0 && message.length(at) == 4
                         ? TcpPeerHandler.loopOf(message.bytes().getInt(at))
                         : index;
             }
-            default -> {
-                return index;
-            }
-        }
+            default -> index;
+        };
     }
 
     private void handle(StunMethod method, AuthenticatedRequest request) {

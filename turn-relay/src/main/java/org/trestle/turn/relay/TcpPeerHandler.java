@@ -203,6 +203,7 @@ final class TcpPeerHandler {
     }
 
     /** Removes a peer connection that has closed. */
+    @SuppressWarnings("ReferenceEquality")
     void ended(PeerConnection connection) {
         links.values().removeIf(link -> link.connection == connection);
     }

@@ -45,7 +45,7 @@ public final class ReconnectingComponent implements AutoCloseable {
         this.secret = secret;
         this.nodes = List.copyOf(nodes);
         this.received = received;
-        var unused = timer.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = timer.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void check() {

@@ -54,7 +54,7 @@ public final class ResumingUser implements AutoCloseable {
                     }
                 });
         client.start();
-        var unused = timer.scheduleWithFixedDelay(client::ping, 1, 1, TimeUnit.SECONDS);
+        var _ = timer.scheduleWithFixedDelay(client::ping, 1, 1, TimeUnit.SECONDS);
     }
 
     public String jid() {

@@ -71,7 +71,7 @@ final class LocalHost implements Host, AutoCloseable {
 
     @Override
     public Execution start(Job job, int fork, Path log) throws IOException {
-        var unused = sampleIdleCores();
+        var _ = sampleIdleCores();
         Files.createDirectories(log.toAbsolutePath().getParent());
         Files.write(log, new byte[0]);
         return job.tests().isEmpty() ? startCommand(job.command(), log) : startTests(job, fork, log);

@@ -84,7 +84,7 @@ public final class ReleaseCheck {
 
     private int reportOnly() throws IOException {
         if (build.hasCatalog()) {
-            var unused = addTests();
+            var _ = addTests();
         }
         if (!build.isCurrent()) {
             gaps.add("These sources have not been built for the check, so tests may be missing from this report.");

@@ -79,7 +79,7 @@ final class TestInputs {
         this.tree = tree;
         this.modules = modules.stream()
                 .map(MavenModule::directory)
-                .sorted(Comparator.comparing(String::length).reversed())
+                .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList();
     }
 

@@ -65,7 +65,7 @@ public final class TestJvm implements TestExecutionListener {
                 try {
                     new TestJvm(Path.of(request.get(0)), cancellation)
                             .run(launcher, request.subList(1, request.size()));
-                    var unused = Thread.interrupted(); // A test may leave the flag set.
+                    var _ = Thread.interrupted(); // A test may leave the flag set.
                 } finally {
                     idle.release();
                 }
@@ -94,7 +94,7 @@ public final class TestJvm implements TestExecutionListener {
         try {
             if (!idle.tryAcquire(CLEANUP_SECONDS, TimeUnit.SECONDS)) {
                 ProcessHandle.current().descendants().forEach(ProcessHandle::destroy);
-                var unused = idle.tryAcquire(CLEANUP_SECONDS, TimeUnit.SECONDS);
+                var _ = idle.tryAcquire(CLEANUP_SECONDS, TimeUnit.SECONDS);
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

@@ -82,7 +82,7 @@ public final class DnsResolver {
     private ResolvConf configFor(Name name) {
         List<LocalDnsSettings.Zone> around = state.get().zones().stream()
                 .filter(zone -> name.subdomain(DnsReply.name(zone.domain())))
-                .sorted(Comparator.comparing((LocalDnsSettings.Zone zone) ->
+                .sorted(Comparator.comparingInt((LocalDnsSettings.Zone zone) ->
                         -DnsReply.name(zone.domain()).labels()))
                 .toList();
         if (around.isEmpty()) {

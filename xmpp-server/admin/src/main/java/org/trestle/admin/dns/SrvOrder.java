@@ -22,7 +22,7 @@ public final class SrvOrder {
         List<SRVRecord> order = new ArrayList<>();
         for (List<SRVRecord> equal : byPriority.values()) {
             // The weighted selection in RFC 2782 requires records with weight 0 to come first.
-            equal.sort(Comparator.comparing(SRVRecord::getWeight));
+            equal.sort(Comparator.comparingInt(SRVRecord::getWeight));
             while (!equal.isEmpty()) {
                 int chosen = random.nextInt(
                         equal.stream().mapToInt(SRVRecord::getWeight).sum() + 1);

@@ -28,7 +28,7 @@ public record SrvTargets(String description, List<Target> all, boolean answered)
     public record Target(String host, int port, List<InetAddress> addresses) {}
 
     private static final Comparator<SRVRecord> BY_NAME =
-            Comparator.comparing(SRVRecord::getPriority).thenComparing(SRVRecord::getTarget);
+            Comparator.comparingInt(SRVRecord::getPriority).thenComparing(SRVRecord::getTarget);
 
     /**
      * Resolves the targets of a service.

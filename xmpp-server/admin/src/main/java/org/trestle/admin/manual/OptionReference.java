@@ -39,7 +39,7 @@ public final class OptionReference {
 
     private static void collect(String prefix, ConfigObject section, List<Item> items) {
         List<Map.Entry<String, ConfigValue>> inOrder = new ArrayList<>(section.entrySet());
-        inOrder.sort(Comparator.comparing(entry -> entry.getValue().origin().lineNumber()));
+        inOrder.sort(Comparator.comparingInt(entry -> entry.getValue().origin().lineNumber()));
         Group open = null;
         for (Map.Entry<String, ConfigValue> entry : inOrder) {
             String name = prefix + entry.getKey();

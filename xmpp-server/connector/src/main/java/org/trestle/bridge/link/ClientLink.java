@@ -118,6 +118,7 @@ public final class ClientLink extends FailoverLink {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     void checkConnections() {
         for (NodeConnection connection : List.copyOf(connections)) {
             // A resumption is silent until the cluster has declared the previous node lost.

@@ -146,6 +146,7 @@ public final class ComponentLink extends FailoverLink {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     void checkConnections() {
         boolean hasAlternative = connections.stream().anyMatch(ComponentLink::isResponsive);
         for (NodeConnection each : List.copyOf(connections)) {
@@ -259,7 +260,7 @@ public final class ComponentLink extends FailoverLink {
         if (working.size() > CONNECTIONS && now() - newestSinceNanos > FAILOVER_TIMEOUT.toNanos()) {
             working.stream()
                     .filter(each -> each != newest)
-                    .max(Comparator.comparing(each -> addresses().indexOf(each.node())))
+                    .max(Comparator.comparingInt(each -> addresses().indexOf(each.node())))
                     .ifPresent(each -> {
                         log.info("leaving {}, because two other nodes are connected", each.node());
                         each.leave();

@@ -433,6 +433,7 @@ public abstract class FailoverLink {
     }
 
     /** Handles {@link ConnectorProtocol#SLOWED}. Every node would do the same, so the link stays. */
+    @SuppressWarnings("ReferenceEquality")
     final void onSlowed(NodeConnection connection) {
         if (connection == sending) {
             awaitingAcksNanos = now();
@@ -643,6 +644,7 @@ public abstract class FailoverLink {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     final void onClosed(NodeConnection connection, String reason) {
         connections.remove(connection);
         if (connection == sending) {

@@ -226,6 +226,7 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
     }
 
     /** Lets a connection on this node catch up if it has become the newest one. */
+    @SuppressWarnings("ReferenceEquality")
     private void updateReceiver(String id, Session session) {
         Endpoint newest = newestHere(id);
         if (newest != session.receiver && newest instanceof Connection connection) {

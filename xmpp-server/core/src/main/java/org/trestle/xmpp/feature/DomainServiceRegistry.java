@@ -27,6 +27,7 @@ final class DomainServiceRegistry implements ServiceDomainStanzaHandler {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean serves(String domain) {
         return of(domain) != NONE;
     }

@@ -537,6 +537,7 @@ public final class StreamLifecycleHandler implements XmppStream {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public CompletionStage<Void> moveTo(EventLoop target) {
         if (loop() == target) {
             return CompletableFuture.completedFuture(null);

@@ -104,7 +104,7 @@ public final class EvictingMemoryBudget {
     }
 
     private Tier tier(Priority priority) {
-        return tiers.computeIfAbsent(priority, unused -> new Tier());
+        return tiers.computeIfAbsent(priority, _ -> new Tier());
     }
 
     private void add(Account account, long amount) {

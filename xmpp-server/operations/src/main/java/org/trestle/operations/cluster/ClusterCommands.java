@@ -52,10 +52,10 @@ public final class ClusterCommands implements Subsystem {
     private static final String VALID = "--valid";
 
     /**
-     * The output fields for the checksum of the replicated state. Two nodes with the same applied log index must have
-     * the same checksum.
+     * The checksum of the replicated state. Two nodes with the same applied log index must have the same checksum.
+     *
+     * @param logEnd null if this node has a quorum, because the end of its log then differs from moment to moment
      */
-    /** @param logEnd null if this node has a quorum, because the end of its log then differs from moment to moment */
     private record Fingerprint(
             StateFingerprint state, @Nullable LogEnd logEnd) {}
 

@@ -53,7 +53,7 @@ final class OptionComparison {
                 .collect(Collectors.groupingBy(each -> each.option().digest(), Collectors.counting()));
         return values.stream()
                 .sorted(Comparator.comparing((NodeValue each) -> each.option().source())
-                        .thenComparing(
+                        .thenComparingLong(
                                 each -> -support.getOrDefault(each.option().digest(), 0L)))
                 .findFirst()
                 .orElseThrow();

@@ -66,18 +66,15 @@ final class UnappliedStoreWrites {
     }
 
     private static @Nullable String ownerChangedBy(StoreOperation operation) {
-        if (operation instanceof StoreOperation.Put put) {
-            return put.owner();
-        } else if (operation instanceof StoreOperation.Delete delete) {
-            return delete.owner();
-        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-            return delete.owner();
-        } else if (operation instanceof StoreOperation.Replace replace) {
-            return replace.archive().owner();
-        } else if (operation instanceof StoreOperation.Remove remove) {
-            return remove.archive().owner();
-        }
-        return operation instanceof StoreOperation.Trim trim ? trim.archive().owner() : null;
+        return switch (operation) {
+            case StoreOperation.Put put -> put.owner();
+            case StoreOperation.Delete delete -> delete.owner();
+            case StoreOperation.DeleteOwner delete -> delete.owner();
+            case StoreOperation.Replace replace -> replace.archive().owner();
+            case StoreOperation.Remove remove -> remove.archive().owner();
+            case StoreOperation.Trim trim -> trim.archive().owner();
+            default -> null;
+        };
     }
 
     /** Returns what these writes leave of a put or an import from the store, or null if they replace or delete it. */

@@ -141,7 +141,7 @@ public final class LogLimiter extends TurboFilter {
                 || (arguments != null && arguments.length > 0 && arguments[arguments.length - 1] instanceof Throwable);
         Statement statement = new Statement(
                 logger.getName(), Rate.of(level), format.substring(0, Math.min(format.length(), MAX_FORMAT_CHARS)));
-        if (loggers.computeIfAbsent(logger, unused -> new Statements())
+        if (loggers.computeIfAbsent(logger, _ -> new Statements())
                 .admit(statement, stackTrace ? STACK_TRACE_COST : 1)) {
             return FilterReply.NEUTRAL;
         }

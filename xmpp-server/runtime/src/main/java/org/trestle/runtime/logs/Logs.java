@@ -101,7 +101,7 @@ public final class Logs {
                                     .sum())
                     .description("Log lines that the rate limit has suppressed")
                     .register(registry);
-            FunctionCounter.builder("log.dropped", context, unused -> LogOutputs.droppedLines())
+            FunctionCounter.builder("log.dropped", context, _ -> LogOutputs.droppedLines())
                     .description("Log lines that were dropped because an output was blocked or too slow")
                     .register(registry);
         }

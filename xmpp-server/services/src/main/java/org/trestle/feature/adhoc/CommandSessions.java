@@ -64,6 +64,7 @@ final class CommandSessions {
     }
 
     /** Returns the session with this ID if it belongs to the requester and the command and has not expired. */
+    @SuppressWarnings("ReferenceEquality")
     @Nullable
     CommandSession find(String id, Jid requester, AdHocCommand command) {
         CommandSession session = open.get(id);

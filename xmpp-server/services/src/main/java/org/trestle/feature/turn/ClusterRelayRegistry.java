@@ -218,7 +218,7 @@ public final class ClusterRelayRegistry implements ExtDiscoServiceProvider, Auto
         fresh.sort(Comparator.comparing((KnownRelay each) -> !isNearest(each))
                 .thenComparing(each -> each.relay().load() >= FULL_LOAD_PERCENT)
                 .thenComparing(each -> each.relay().node(), sites.nearestTo(sites.siteOf(cluster.self())))
-                .thenComparing(each -> each.relay().load())
+                .thenComparingInt(each -> each.relay().load())
                 .thenComparing(each -> each.relay().node()));
         known = List.copyOf(fresh);
         advertised =

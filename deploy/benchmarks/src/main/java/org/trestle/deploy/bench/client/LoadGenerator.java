@@ -157,7 +157,7 @@ public final class LoadGenerator implements AutoCloseable {
             worker.complete(null);
             return;
         }
-        var unused = task.apply(index)
+        var _ = task.apply(index)
                 .thenRunAsync(() -> runNext(next, count, task, worker), loop)
                 .exceptionally(cause -> {
                     worker.completeExceptionally(cause);
@@ -280,7 +280,7 @@ public final class LoadGenerator implements AutoCloseable {
     }
 
     public void schedule(Runnable task, long delayNanos) {
-        var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     ChannelFuture connect(InetSocketAddress server, InetSocketAddress source) {

@@ -72,6 +72,7 @@ final class SitesReport {
         return Double.isFinite(dividend / divisor) ? format(pattern, dividend / divisor) : "–";
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // The patterns are passed through other methods.
     private static String format(String pattern, Object... values) {
         return String.format(Locale.ROOT, pattern, values);
     }

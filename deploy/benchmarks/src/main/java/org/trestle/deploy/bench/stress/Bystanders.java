@@ -52,7 +52,7 @@ final class Bystanders {
     private ClosedLoopTrafficSource joins(ResumableClient client) {
         return delivered -> {
             String room = load.rooms.get(requests++ % load.rooms.size()).jid();
-            var unused = ChatRoom.join(client, room).thenRun(() -> {
+            var _ = ChatRoom.join(client, room).thenRun(() -> {
                 ChatRoom.leave(client, room);
                 delivered.run();
             });

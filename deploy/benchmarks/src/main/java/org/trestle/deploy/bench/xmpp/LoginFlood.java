@@ -79,7 +79,7 @@ final class LoginFlood {
             ResumableClient client = generator.newClient(node, false);
             arrivals++;
             open.put(client, System.nanoTime());
-            var unused = client.connect(1).whenComplete((established, failure) -> ended(client, failure));
+            var _ = client.connect(1).whenComplete((established, failure) -> ended(client, failure));
         }
         if (now < end || !open.isEmpty()) {
             generator.schedule(() -> tick(due), TICK_NANOS);

@@ -386,6 +386,7 @@ public final class StanzaDispatcher implements SessionDelivery {
      * attempt can succeed, because the session has moved to another node, is failing over, or has just arrived here.
      * Otherwise returns null.
      */
+    @SuppressWarnings("ReferenceEquality")
     private @Nullable Binding movedSession(String endpoint, @Nullable Endpoint tried, Stanza stanza) {
         Jid to = stanza.to();
         if (to != null && !endpoint.isEmpty()) {

@@ -182,7 +182,7 @@ public final class OfflineFeature implements Feature {
                         sender,
                         origin,
                         isRedelivery || origin.mayBeResent() ? error.withUnknownOutcome() : error);
-            } else if (failed == null && !context.services().accounts().exists(account.toString())) {
+            } else if (!context.services().accounts().exists(account.toString())) {
                 store.remove(store.of(account.toString()).stream().map(Row::key).toList());
             }
         });

@@ -74,6 +74,7 @@ final class Roster {
         return new Roster(contacts, more);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean hasSameContacts(Roster other) {
         return contacts == other.contacts || contacts.equals(other.contacts);
     }

@@ -86,6 +86,7 @@ final class RosterNotifier {
         return extension;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     void extend(PresenceExtension installed) {
         if (extension != PresenceExtension.NONE) {
             throw new IllegalStateException("two features have installed a presence extension");

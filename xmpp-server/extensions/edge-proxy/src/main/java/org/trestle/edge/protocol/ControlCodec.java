@@ -119,70 +119,83 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     }
 
     private static void write(DataOutputStream out, ControlMessage message) throws IOException {
-        if (message instanceof Enroll enroll) {
-            out.writeByte(ENROLL);
-            out.writeInt(enroll.version());
-            out.writeUTF(enroll.secret());
-        } else if (message instanceof Hello hello) {
-            out.writeByte(HELLO);
-            out.writeInt(hello.version());
-            out.writeUTF(hello.id());
-            out.writeUTF(hello.instance());
-            out.writeUTF(hello.name());
-            out.writeUTF(hello.site());
-        } else if (message instanceof Welcome welcome) {
-            out.writeByte(WELCOME);
-            write(out, welcome.profile());
-        } else if (message instanceof Refused refused) {
-            out.writeByte(REFUSED);
-            out.writeUTF(refused.reason());
-        } else if (message instanceof Heartbeat heartbeat) {
-            out.writeByte(HEARTBEAT);
-            out.writeLong(heartbeat.stamp());
-            out.writeBoolean(heartbeat.accepting());
-        } else if (message instanceof HeartbeatReply reply) {
-            out.writeByte(HEARTBEAT_REPLY);
-            out.writeLong(reply.stamp());
-            out.writeLong(reply.clockMillis());
-            out.writeBoolean(reply.relaying());
-            out.writeBoolean(reply.foreign());
-            out.writeBoolean(true); // A node of release 1.6.0 reads here whether the edge checks logins.
-        } else if (message instanceof ControlMessage.CheckLogins check) {
-            out.writeByte(CHECK_LOGINS);
-            writeLogins(out, check.revoked());
-        } else if (message instanceof ControlMessage.CorrectLogins corrections) {
-            out.writeByte(CORRECT_LOGINS);
-            writeLogins(out, corrections.revoked());
-        } else if (message instanceof Configure configure) {
-            out.writeByte(CONFIGURE);
-            EdgePolicyCodec.write(out, configure.policy());
-        } else if (message instanceof Open open) {
-            out.writeByte(OPEN);
-            write(out, open.ticket());
-            out.writeUTF(open.port().name());
-            ControlMessageFieldCodec.socket(out, open.client());
-            ControlMessageFieldCodec.socket(out, open.server());
-        } else if (message instanceof Decline decline) {
-            out.writeByte(DECLINE);
-            write(out, decline.ticket());
-        } else if (message instanceof StatusRequest request) {
-            out.writeByte(STATUS_REQUEST);
-            out.writeBoolean(request.withLog());
-        } else if (message instanceof Status status) {
-            out.writeByte(STATUS);
-            EdgeStatusReportCodec.write(out, status.report());
-        } else if (message instanceof ControlMessage.Connect connect) {
-            out.writeByte(CONNECT);
-            write(out, connect.ticket());
-            ControlMessageFieldCodec.socket(out, connect.server());
-        } else if (message instanceof ControlMessage.Connected connected) {
-            out.writeByte(CONNECTED);
-            write(out, connected.ticket());
-            out.writeUTF(connected.failure());
-        } else if (message instanceof Revoke) {
-            out.writeByte(REVOKE);
-        } else {
-            throw new IllegalStateException("no encoding for " + message);
+        switch (message) {
+            case Enroll enroll -> {
+                out.writeByte(ENROLL);
+                out.writeInt(enroll.version());
+                out.writeUTF(enroll.secret());
+            }
+            case Hello hello -> {
+                out.writeByte(HELLO);
+                out.writeInt(hello.version());
+                out.writeUTF(hello.id());
+                out.writeUTF(hello.instance());
+                out.writeUTF(hello.name());
+                out.writeUTF(hello.site());
+            }
+            case Welcome welcome -> {
+                out.writeByte(WELCOME);
+                write(out, welcome.profile());
+            }
+            case Refused refused -> {
+                out.writeByte(REFUSED);
+                out.writeUTF(refused.reason());
+            }
+            case Heartbeat heartbeat -> {
+                out.writeByte(HEARTBEAT);
+                out.writeLong(heartbeat.stamp());
+                out.writeBoolean(heartbeat.accepting());
+            }
+            case HeartbeatReply reply -> {
+                out.writeByte(HEARTBEAT_REPLY);
+                out.writeLong(reply.stamp());
+                out.writeLong(reply.clockMillis());
+                out.writeBoolean(reply.relaying());
+                out.writeBoolean(reply.foreign());
+                out.writeBoolean(true); // A node of release 1.6.0 reads here whether the edge checks logins.
+            }
+            case ControlMessage.CheckLogins check -> {
+                out.writeByte(CHECK_LOGINS);
+                writeLogins(out, check.revoked());
+            }
+            case ControlMessage.CorrectLogins corrections -> {
+                out.writeByte(CORRECT_LOGINS);
+                writeLogins(out, corrections.revoked());
+            }
+            case Configure configure -> {
+                out.writeByte(CONFIGURE);
+                EdgePolicyCodec.write(out, configure.policy());
+            }
+            case Open open -> {
+                out.writeByte(OPEN);
+                write(out, open.ticket());
+                out.writeUTF(open.port().name());
+                ControlMessageFieldCodec.socket(out, open.client());
+                ControlMessageFieldCodec.socket(out, open.server());
+            }
+            case Decline decline -> {
+                out.writeByte(DECLINE);
+                write(out, decline.ticket());
+            }
+            case StatusRequest request -> {
+                out.writeByte(STATUS_REQUEST);
+                out.writeBoolean(request.withLog());
+            }
+            case Status status -> {
+                out.writeByte(STATUS);
+                EdgeStatusReportCodec.write(out, status.report());
+            }
+            case ControlMessage.Connect connect -> {
+                out.writeByte(CONNECT);
+                write(out, connect.ticket());
+                ControlMessageFieldCodec.socket(out, connect.server());
+            }
+            case ControlMessage.Connected connected -> {
+                out.writeByte(CONNECTED);
+                write(out, connected.ticket());
+                out.writeUTF(connected.failure());
+            }
+            case Revoke _ -> out.writeByte(REVOKE);
         }
     }
 

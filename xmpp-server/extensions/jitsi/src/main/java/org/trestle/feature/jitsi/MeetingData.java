@@ -132,6 +132,7 @@ public final class MeetingData {
     }
 
     /** Adds the writes of an attempt to {@code change}, or returns false if the edit is refused. */
+    @SuppressWarnings("ReferenceEquality")
     private boolean plan(Change.Builder change, BareJid room, Edit edit, Consumer<Change.Builder> more, int number) {
         Row row = tables.get(table, room + suffix);
         byte[] before = value(row);
@@ -154,6 +155,7 @@ public final class MeetingData {
      * Adds the write for an edit to {@code change}, which the caller commits. The whole commit fails if the meeting's
      * row is modified concurrently.
      */
+    @SuppressWarnings("ReferenceEquality")
     void change(Change.Builder change, BareJid room, Edit edit) {
         Row row = tables.get(table, room + suffix);
         byte[] before = value(row);

@@ -72,7 +72,7 @@ final class JournalStore {
                     .filter(NodeUptimeJournalEntry.class::isInstance)
                     .map(NodeUptimeJournalEntry.class::cast)
                     .filter(run -> run.node().equals(node.value()))
-                    .max(Comparator.comparing(NodeUptimeJournalEntry::epoch))
+                    .max(Comparator.comparingLong(NodeUptimeJournalEntry::epoch))
                     .map(NodeUptimeJournalEntry::reason)
                     .orElse(null);
         }

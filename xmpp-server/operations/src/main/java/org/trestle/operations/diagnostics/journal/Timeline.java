@@ -79,7 +79,7 @@ final class Timeline {
     Timeline(List<JournalEntry> entries) {
         terms = of(LeaderElectionJournalEntry.class, entries).toList();
         runs = mergeEpochs(of(NodeUptimeJournalEntry.class, entries)
-                .sorted(Comparator.comparing(NodeUptimeJournalEntry::epoch))
+                .sorted(Comparator.comparingLong(NodeUptimeJournalEntry::epoch))
                 .toList());
         moves = of(BridgeFailoverJournalEntry.class, entries).toList();
         absences = absences(runs);

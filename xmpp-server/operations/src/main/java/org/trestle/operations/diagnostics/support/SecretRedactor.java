@@ -50,7 +50,7 @@ final class SecretRedactor {
             }
         }
         this.known = forms.stream()
-                .sorted(Comparator.comparing(String::length).reversed())
+                .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList();
     }
 

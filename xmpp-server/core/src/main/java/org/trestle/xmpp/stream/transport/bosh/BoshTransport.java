@@ -167,6 +167,7 @@ public final class BoshTransport implements StreamTransport {
     }
 
     /** Runs a task on the session's event loop, and follows the session if it moves to another loop in the meantime. */
+    @SuppressWarnings("ReferenceEquality")
     public void onLoop(Runnable task) {
         EventLoop now = loop;
         now.execute(() -> {

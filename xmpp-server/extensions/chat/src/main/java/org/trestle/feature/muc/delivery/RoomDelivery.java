@@ -135,7 +135,7 @@ final class RoomDelivery {
         author = null;
     }
 
-    /** Sets the occupant who caused the current event; see {@link Endpoint#deliverFromLog}. */
+    /** Sets the occupant who caused the current event; see {@code Outbox.deliverFromLog}. */
     void author(@Nullable Occupant occupant) {
         author = occupant == null ? null : occupant.jid();
     }

@@ -129,6 +129,7 @@ public final class UploadContentStore {
     }
 
     /** Copies a local blob to the bucket, and returns false if the bucket fails or has been disabled meanwhile. */
+    @SuppressWarnings("ReferenceEquality")
     public boolean copyToBucket(UploadRecord.Stored file, long size) throws IOException {
         try (InputStream content = new VerifyingInputStream(disk.open(file.blob(), 0), size, file.sha256())) {
             try {

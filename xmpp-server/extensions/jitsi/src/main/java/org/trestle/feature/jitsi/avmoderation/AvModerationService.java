@@ -73,7 +73,7 @@ public final class AvModerationService implements JitsiService {
                 }
             }
 
-            /** Runs on every node, because that of the participant may have failed. */
+            // Runs on every node, because that of the participant may have failed.
             @Override
             public void onLeft(BareJid room, Occupant participant, boolean isHere) {
                 Map<String, @Nullable Object> now = data().get(room);

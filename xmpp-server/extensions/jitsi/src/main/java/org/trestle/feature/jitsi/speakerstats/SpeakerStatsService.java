@@ -54,10 +54,8 @@ public final class SpeakerStatsService implements JitsiService {
                 }
             }
 
-            /**
-             * Stops counting the speaking time of a participant who left while speaking. Runs on every node, because
-             * the speaker's node may have failed; only the first commit changes the stored time.
-             */
+            // Stops counting the speaking time of a participant who left while speaking. Runs on every node, because
+            // the speaker's node may have failed; only the first commit changes the stored time.
             @Override
             public void onLeft(BareJid room, Occupant occupant, boolean isHere) {
                 if (SpeakerTime.of(data().get(room), occupant.nick()).isSpeaking()) {

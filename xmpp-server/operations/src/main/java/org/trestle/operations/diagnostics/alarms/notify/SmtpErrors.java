@@ -33,6 +33,7 @@ final class SmtpErrors {
                 : "the server refuses " + String.join(", ", refusals) + "; check " + OPTION + "to";
     }
 
+    @SuppressWarnings("ReferenceEquality")
     static String describe(MessagingException refused, Mail config) {
         String certificate = RemoteServerTrustManager.explanation(refused);
         if (certificate != null) {
