@@ -122,7 +122,7 @@ final class EventLoopFrameSender {
             return false;
         }
         // The application has accepted this frame before the node was fenced, so it precedes those sent since.
-        toReturn.add(kept++, toReturn.remove(toReturn.size() - 1));
+        toReturn.add(kept++, toReturn.removeLast());
         return true;
     }
 

@@ -171,7 +171,7 @@ final class JoinDataLossCheck {
         List<Row> inside = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += TableDiffProtocol.ROWS_PER_RANGE) {
             List<Row> range = rows.subList(from, Math.min(from + TableDiffProtocol.ROWS_PER_RANGE, rows.size()));
-            if (ends.contains(range.get(range.size() - 1).key())) {
+            if (ends.contains(range.getLast().key())) {
                 inside.addAll(range);
             }
         }

@@ -104,7 +104,7 @@ public final class TableDiffProtocol {
         List<Entry> entries = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += ROWS_PER_RANGE) {
             List<Row> range = rows.subList(from, Math.min(from + ROWS_PER_RANGE, rows.size()));
-            entries.add(new Entry(range.get(range.size() - 1).key(), hash(range)));
+            entries.add(new Entry(range.getLast().key(), hash(range)));
         }
         return split(invitation, RANGES_PREFIX + table, entries);
     }

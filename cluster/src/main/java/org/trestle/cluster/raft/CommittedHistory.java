@@ -64,7 +64,7 @@ record CommittedHistory(List<Span> spans) {
     /** Returns the span of the last committed entry, or null if none is known. */
     @Nullable
     Span latest() {
-        return spans.isEmpty() ? null : spans.get(spans.size() - 1);
+        return spans.isEmpty() ? null : spans.getLast();
     }
 
     /** Returns the first index at which the two histories are known to differ, or 0 if there is none. */

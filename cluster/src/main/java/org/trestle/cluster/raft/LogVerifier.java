@@ -122,7 +122,7 @@ final class LogVerifier {
         for (int i = 0; i + 1 < segments.size(); i++) {
             closed(segments.get(i), segments.get(i + 1));
         }
-        LogSegmentScanner newest = segments.get(segments.size() - 1);
+        LogSegmentScanner newest = segments.getLast();
         meta(segments.stream().mapToLong(segment -> segment.lastTerm).max().orElse(0));
         storedConfiguration();
         newest(newest);
@@ -153,8 +153,8 @@ final class LogVerifier {
         List<Path> files = segmentFiles();
         List<LogSegmentScanner> segments = new ArrayList<>();
         for (Path file : files) {
-            boolean newest = file.equals(files.get(files.size() - 1));
-            long lastBefore = segments.isEmpty() ? 0 : segments.get(segments.size() - 1).last;
+            boolean newest = file.equals(files.getLast());
+            long lastBefore = segments.isEmpty() ? 0 : segments.getLast().last;
             if (newest
                     && FlushedIndexFile.read(directory) <= lastBefore
                     && LogSegmentScanner.isNeverFlushed(file, entryBytes)) {

@@ -286,7 +286,7 @@ final class RaftClientSession {
         while (!outstanding.isEmpty() && outstanding.element().isDone()) {
             done.add(outstanding.remove());
         }
-        completed = done.get(done.size() - 1).sequence;
+        completed = done.getLast().sequence;
         refusals = 0;
         if (!streaming || outstanding.isEmpty()) {
             attempt(true);

@@ -59,7 +59,7 @@ final class StagedTableChangeApplier {
             if (row.key().endsWith("/0")) {
                 pieces.add(new ArrayList<>());
             }
-            pieces.get(pieces.size() - 1).add(row.value());
+            pieces.getLast().add(row.value());
         }
         return pieces;
     }

@@ -69,7 +69,7 @@ public final class NettyTransport implements PeerTransport {
         joinAdmission = new JoiningNodeAdmission(timers, limits);
         listener = new PortListener(context, accepted, joinAdmission);
         data = new OutboundLinkGroup(this, context, context.dataLoops);
-        bulk = new OutboundLinkGroup(this, context, List.of(context.dataLoops.get(context.dataLoops.size() - 1)));
+        bulk = new OutboundLinkGroup(this, context, List.of(context.dataLoops.getLast()));
         control = threads == null ? data : new OutboundLinkGroup(this, context, List.of(threads.control()));
         log = threads == null ? null : new OutboundLinkGroup(this, context, List.of(threads.log()));
         planes = Stream.concat(Stream.of(data, control), Stream.ofNullable(log))

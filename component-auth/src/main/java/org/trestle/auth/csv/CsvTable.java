@@ -123,8 +123,8 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
             return CsvRow.invalid(line, "a field is longer than " + MAX_FIELD_CHARS + " characters");
         }
         List<String> fields = new ArrayList<>(values);
-        while (!fields.isEmpty() && fields.get(fields.size() - 1).isEmpty()) {
-            fields.remove(fields.size() - 1);
+        while (!fields.isEmpty() && fields.getLast().isEmpty()) {
+            fields.removeLast();
         }
         return new CsvRow(line, fields, values.size(), null);
     }

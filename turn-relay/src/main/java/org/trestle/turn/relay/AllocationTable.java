@@ -82,7 +82,7 @@ final class AllocationTable {
             return;
         }
         AllocationView last = allocation.view(dependencies.clock().nanos());
-        Allocation moved = all.remove(all.size() - 1);
+        Allocation moved = all.removeLast();
         if (moved != allocation) {
             all.set(allocation.index, moved);
             moved.index = allocation.index;
@@ -166,7 +166,7 @@ final class AllocationTable {
 
     void close(String reason) {
         while (!all.isEmpty()) {
-            end(all.get(all.size() - 1), reason);
+            end(all.getLast(), reason);
         }
     }
 

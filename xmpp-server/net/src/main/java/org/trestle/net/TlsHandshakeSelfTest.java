@@ -33,7 +33,7 @@ public final class TlsHandshakeSelfTest {
             List<X509Certificate> chain = identity.chain();
             SslContext client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
-                    .trustManager(chain.get(chain.size() - 1))
+                    .trustManager(chain.getLast())
                     .endpointIdentificationAlgorithm(null) // Host names are checked elsewhere, for each domain.
                     .build();
             return failure(client, server);

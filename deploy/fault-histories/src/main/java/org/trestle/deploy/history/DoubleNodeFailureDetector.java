@@ -42,7 +42,7 @@ final class DoubleNodeFailureDetector {
     private final Set<String> witnesses = new HashSet<>();
 
     void accept(HistoryEvent event) {
-        Period current = periods.get(periods.size() - 1);
+        Period current = periods.getLast();
         switch (event.type()) {
             case LOCATED -> {
                 sites.put(event.node(), event.argument(0));

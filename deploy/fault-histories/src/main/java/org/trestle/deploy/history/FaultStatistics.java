@@ -92,10 +92,7 @@ final class FaultStatistics {
         return sorted.isEmpty()
                 ? "|"
                 : String.format(
-                        Locale.ROOT,
-                        "%d ms | %d ms",
-                        sorted.get(sorted.size() / 2) / 1000,
-                        sorted.get(sorted.size() - 1) / 1000);
+                        Locale.ROOT, "%d ms | %d ms", sorted.get(sorted.size() / 2) / 1000, sorted.getLast() / 1000);
     }
 
     String table() {

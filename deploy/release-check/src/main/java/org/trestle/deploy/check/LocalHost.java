@@ -127,7 +127,7 @@ final class LocalHost implements Host, AutoCloseable {
         command.addAll(job.command());
         command.add(TestJvm.class.getName());
         while (!idleJvms.isEmpty()) {
-            Jvm idle = idleJvms.remove(idleJvms.size() - 1);
+            Jvm idle = idleJvms.removeLast();
             if (idle.command().equals(command) && idle.process().isAlive()) {
                 return idle;
             }

@@ -109,7 +109,7 @@ final class Plan {
     }
 
     private void assign(Predicate<Entry> matches, String suffix, String split) {
-        String stage = stages.get(stages.size() - 1);
+        String stage = stages.getLast();
         classes.forEach((name, all) -> {
             List<Entry> left = unassigned.getOrDefault(name, new ArrayList<>());
             List<Entry> tests = left.stream().filter(matches).toList();

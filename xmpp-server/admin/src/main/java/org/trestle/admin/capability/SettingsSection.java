@@ -293,7 +293,7 @@ public final class SettingsSection<T> {
 
     /** Restricts the latest rule to one value of a field. */
     public SettingsSection<T> when(String field, Object value) {
-        Rule latest = rules.remove(rules.size() - 1);
+        Rule latest = rules.removeLast();
         rules.add(new Rule(latest.action(), latest.template(), Map.of(field, value.toString())));
         return this;
     }

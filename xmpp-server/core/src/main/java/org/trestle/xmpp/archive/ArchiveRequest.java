@@ -89,7 +89,7 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
             if (skipped.complete()) {
                 return CompletableFuture.completedFuture(new ArchivePage(List.of(), true, skipped.total()));
             }
-            String last = read.get(read.size() - 1).id();
+            String last = read.getLast().id();
             return skip(store, builderOf(query).pageAfter(last).build(), records - read.size());
         });
     }

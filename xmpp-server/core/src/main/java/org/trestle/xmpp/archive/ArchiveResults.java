@@ -84,7 +84,7 @@ public final class ArchiveResults {
                     .attribute("index", firstIndex(request, page))
                     .text(records.get(0).id())
                     .build());
-            set.child("last", records.get(records.size() - 1).id());
+            set.child("last", records.getLast().id());
         }
         if (page.total() != ArchivePage.NOT_COUNTED) {
             set.child("count", Long.toString(page.total()));

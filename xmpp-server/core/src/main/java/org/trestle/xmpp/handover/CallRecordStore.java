@@ -124,9 +124,9 @@ public final class CallRecordStore {
         for (Row row : rows) {
             if (prefix != null && row.key().startsWith(prefix + DirectSession.KEY_PREFIX)) {
                 DirectSession session = FORMAT.read(row.value(), DirectSession::read);
-                calls.get(calls.size() - 1).directSessions.put(session.key(), session);
+                calls.getLast().directSessions.put(session.key(), session);
             } else if (prefix != null && row.key().startsWith(prefix)) {
-                calls.get(calls.size() - 1).add(FORMAT.read(row.value(), Seat::read));
+                calls.getLast().add(FORMAT.read(row.value(), Seat::read));
             } else {
                 prefix = row.key();
                 calls.add(FORMAT.read(row.value(), in -> CallRecord.read(in, CallPlacementStore.addressOf(row), now)));

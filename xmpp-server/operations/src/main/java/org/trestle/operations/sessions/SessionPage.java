@@ -75,6 +75,6 @@ public record SessionPage(long total, long offset, List<ConnectionInfo> found, L
     /** Returns the JID after which the next page starts, or null if there is no next page. */
     @Nullable
     String next() {
-        return remaining() > 0 && !found.isEmpty() ? found.get(found.size() - 1).jid() : null;
+        return remaining() > 0 && !found.isEmpty() ? found.getLast().jid() : null;
     }
 }

@@ -46,7 +46,7 @@ final class ArchivePager {
                                 : CompletableFuture.failedFuture(failure)));
         complete = page.complete();
         if (!page.records().isEmpty()) {
-            last = page.records().get(page.records().size() - 1);
+            last = page.records().getLast();
         }
         return page.records();
     }

@@ -320,7 +320,7 @@ public final class StoreBackup implements BackupSection {
     }
 
     private static <T> T last(List<T> items) {
-        return items.get(items.size() - 1);
+        return items.getLast();
     }
 
     static <T> T await(CompletionStage<T> stage) throws ConsoleException {

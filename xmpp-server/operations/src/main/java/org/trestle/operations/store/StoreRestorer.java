@@ -44,7 +44,7 @@ final class StoreRestorer {
     /** Adds an operation that writes one record for one owner. */
     void add(StoreOperation operation, int encodedBytes) throws ConsoleException {
         boolean isFull = batch.size() >= MAX_BATCH_OPERATIONS || batchBytes + encodedBytes > MAX_BATCH_BYTES;
-        if (isFull && !batch.isEmpty() && joined(batch.get(batch.size() - 1), operation) == null) {
+        if (isFull && !batch.isEmpty() && joined(batch.getLast(), operation) == null) {
             flush();
         }
         batch.add(operation);

@@ -106,7 +106,7 @@ public final class CommandDispatcher implements Console {
             help = true;
             typed.remove(second);
         }
-        if (typed.isEmpty() || typed.get(typed.size() - 1).equals("help")) {
+        if (typed.isEmpty() || typed.getLast().equals("help")) {
             help = true;
             typed.remove("help");
         }

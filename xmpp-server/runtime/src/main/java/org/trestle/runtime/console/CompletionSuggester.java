@@ -93,7 +93,7 @@ public final class CompletionSuggester {
     }
 
     private void arguments(ConsoleCommand<?> command, List<String> rest, List<Suggestion> found) {
-        Usage.Parameter option = rest.isEmpty() ? null : command.usage().option(rest.get(rest.size() - 1));
+        Usage.Parameter option = rest.isEmpty() ? null : command.usage().option(rest.getLast());
         Usage.Parameter wanted = option != null && option.type() != Usage.Type.FLAG ? option : null;
         if (wanted == null) {
             List<Usage.Parameter> all = command.usage().arguments();
@@ -102,8 +102,8 @@ public final class CompletionSuggester {
             int at = positional(command, typed);
             if (at < all.size()) {
                 wanted = all.get(at);
-            } else if (!all.isEmpty() && all.get(all.size() - 1).repeated()) {
-                wanted = all.get(all.size() - 1);
+            } else if (!all.isEmpty() && all.getLast().repeated()) {
+                wanted = all.getLast();
             } else {
                 return;
             }

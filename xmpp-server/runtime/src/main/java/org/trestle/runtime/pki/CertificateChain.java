@@ -47,7 +47,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
     private static List<X509Certificate> extend(
             List<X509Certificate> start, Collection<X509Certificate> given, Instant now) {
         List<X509Certificate> chain = new ArrayList<>(start);
-        X509Certificate issuer = issuer(chain.get(chain.size() - 1), given, now);
+        X509Certificate issuer = issuer(chain.getLast(), given, now);
         while (issuer != null && !isRoot(issuer) && !chain.contains(issuer)) {
             chain.add(issuer);
             issuer = issuer(issuer, given, now);
@@ -61,7 +61,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
      */
     private static boolean findPath(
             List<X509Certificate> path, List<X509Certificate> untried, List<X509Certificate> roots, Instant now) {
-        X509Certificate last = path.get(path.size() - 1);
+        X509Certificate last = path.getLast();
         if (issuer(last, roots, now) != null) {
             return true;
         }
@@ -71,7 +71,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
             if (findPath(path, untried, roots, now)) {
                 return true;
             }
-            path.remove(path.size() - 1);
+            path.removeLast();
         }
         return false;
     }
@@ -91,7 +91,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
      * there is none.
      */
     static @Nullable String missingIssuer(ServerIdentity identity, Instant now) {
-        X509Certificate last = identity.chain().get(identity.chain().size() - 1);
+        X509Certificate last = identity.chain().getLast();
         return identity.open() && firstTrusted(identity.chain(), now) < 0
                 ? last.getIssuerX500Principal().getName()
                 : null;

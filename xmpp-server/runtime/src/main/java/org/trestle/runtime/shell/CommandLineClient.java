@@ -218,7 +218,7 @@ public final class CommandLineClient {
         return commandLine.contains("--help")
                 || commandLine.contains("-h")
                 || commandLine.get(0).equals("help")
-                || commandLine.get(commandLine.size() - 1).equals("help");
+                || commandLine.getLast().equals("help");
     }
 
     /** Returns whether this process runs on a terminal. Without the launcher's property, some Java versions always have a console. */

@@ -160,7 +160,7 @@ public final class ReplicatedTurnCredentialStore implements AutoCloseable {
         Change.Builder change = Change.of();
         int next = keys.isEmpty() ? 1 : keys.get(0).epoch() + 1;
         if (keys.size() >= CredentialSnapshot.MAX_KEYS) {
-            TurnRestSharedSecret oldest = keys.get(keys.size() - 1);
+            TurnRestSharedSecret oldest = keys.getLast();
             if (keys.stream().allMatch(TurnRestSharedSecret::valid)) {
                 return failed(
                         ErrorCategory.CONFLICT,

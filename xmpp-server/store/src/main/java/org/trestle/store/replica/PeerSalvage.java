@@ -49,8 +49,7 @@ final class PeerSalvage {
             for (StoreSalvage.Table table : StoreSalvage.Table.values()) {
                 for (List<SequencedOperation> rows = fetch(peer, history, table, 0);
                         !rows.isEmpty();
-                        rows = fetch(
-                                peer, history, table, rows.get(rows.size() - 1).sequence())) {
+                        rows = fetch(peer, history, table, rows.getLast().sequence())) {
                     List<SequencedOperation> batch = rows;
                     DigestExchange.await(worker.submit(history, 0, copy -> copy.addSalvaged(batch)));
                 }

@@ -384,7 +384,7 @@ final class StoreWorker {
 
     private void putBack(List<QueuedTask<?>> selected) {
         while (!selected.isEmpty()) {
-            QueuedTask<?> task = selected.remove(selected.size() - 1);
+            QueuedTask<?> task = selected.removeLast();
             tasks.addFirst(task.requester.principal(), task);
         }
     }

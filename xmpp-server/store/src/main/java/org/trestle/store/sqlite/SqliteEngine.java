@@ -334,8 +334,7 @@ public final class SqliteEngine implements AutoCloseable {
                 row -> {
                     SequencedOperation operation = StoreOperationRowReader.verified(row);
                     if (!operations.isEmpty()
-                            && operation.sequence()
-                                    <= operations.get(operations.size() - 1).sequence()) {
+                            && operation.sequence() <= operations.getLast().sequence()) {
                         throw new StoreDamageException("record " + operation.sequence() + " is out of order");
                     }
                     operations.add(operation);
@@ -344,9 +343,7 @@ public final class SqliteEngine implements AutoCloseable {
                 },
                 after,
                 through);
-        long end = bytes[0] < maxBytes
-                ? through
-                : operations.get(operations.size() - 1).sequence();
+        long end = bytes[0] < maxBytes ? through : operations.getLast().sequence();
         return new OperationBatch(
                 operations, end, Math.max(progress.head, progress.sourceHead), progress.forgottenThrough);
     }

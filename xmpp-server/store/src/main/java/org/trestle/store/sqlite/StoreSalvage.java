@@ -104,7 +104,7 @@ public final class StoreSalvage {
         for (List<SequencedOperation> batch : batches) {
             batch.forEach(row -> rows.putIfAbsent(row.sequence(), row));
             if (!batch.isEmpty()) {
-                through = Math.min(through, batch.get(batch.size() - 1).sequence());
+                through = Math.min(through, batch.getLast().sequence());
             }
         }
         return List.copyOf(rows.headMap(through, true).values());

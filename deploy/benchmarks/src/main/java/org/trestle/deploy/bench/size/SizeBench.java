@@ -33,7 +33,7 @@ public final class SizeBench {
     public static Results measure(Path distribution, Path scratch, BenchmarkArguments options) throws IOException {
         int seconds = options.number("--seconds", 1, 1);
         int department = options.number("--department", 1, 1);
-        int maxUsers = options.number("--accounts", RECOMMENDED.get(RECOMMENDED.size() - 1).users, 1);
+        int maxUsers = options.number("--accounts", RECOMMENDED.getLast().users, 1);
         List<SizeWorkload> workloads = new ArrayList<>();
         for (Configuration each : RECOMMENDED) {
             ServerSettings settings = new ServerSettings(

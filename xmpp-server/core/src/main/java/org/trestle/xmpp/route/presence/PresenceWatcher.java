@@ -212,8 +212,7 @@ final class PresenceWatcher implements PacedOutput.Source {
     void flushDepartures(List<PresenceChange> departures) {
         if (behind && !stopped) {
             departures.forEach(this::sendIfMissed);
-            departedAfter = Math.max(
-                    departedAfter, departures.get(departures.size() - 1).sequence());
+            departedAfter = Math.max(departedAfter, departures.getLast().sequence());
         }
     }
 }

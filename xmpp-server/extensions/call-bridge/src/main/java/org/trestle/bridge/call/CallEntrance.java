@@ -135,7 +135,7 @@ final class CallEntrance {
         if (largest.size() <= byNetwork.getOrDefault(network, List.of()).size() + 1) {
             return StanzaError.of(Condition.RESOURCE_CONSTRAINT, "the waiting room is full");
         }
-        call.leave(largest.get(largest.size() - 1), Departure.REFUSED);
+        call.leave(largest.getLast(), Departure.REFUSED);
         return null;
     }
 

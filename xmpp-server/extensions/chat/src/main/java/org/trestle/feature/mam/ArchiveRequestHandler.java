@@ -180,7 +180,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
             // receiving it.
             session.deliverWithoutRerouting(result);
         }
-        request.reply().accept(stanzas.get(stanzas.size() - 1));
+        request.reply().accept(stanzas.getLast());
     }
 
     void getPreferences(IqRequest request, UserSession session) {

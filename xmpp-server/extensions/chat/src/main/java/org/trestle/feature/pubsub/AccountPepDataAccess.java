@@ -176,7 +176,7 @@ public final class AccountPepDataAccess {
                 batches.add(new ArrayList<>());
                 bytes = 0;
             }
-            batches.get(batches.size() - 1).add(item);
+            batches.getLast().add(item);
             bytes += ITEM_OVERHEAD_BYTES + String.valueOf(item.payload()).getBytes(StandardCharsets.UTF_8).length;
         }
         return batches;

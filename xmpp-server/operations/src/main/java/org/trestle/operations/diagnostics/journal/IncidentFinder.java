@@ -202,7 +202,7 @@ final class IncidentFinder {
     private static List<Period> merge(Stream<Period> periods, Duration distance) {
         List<Period> merged = new ArrayList<>();
         for (Period next : periods.sorted(Comparator.comparing(Period::from)).toList()) {
-            Period last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
+            Period last = merged.isEmpty() ? null : merged.getLast();
             if (last == null || next.from().minus(distance).isAfter(last.to())) {
                 merged.add(next);
             } else if (next.to().isAfter(last.to())) {

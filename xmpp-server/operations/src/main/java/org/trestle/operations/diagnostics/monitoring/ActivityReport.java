@@ -93,8 +93,7 @@ final class ActivityReport {
                                 : "no events of " + user + " were found\n");
             }
             if (hasMore) {
-                text.append("for earlier events, add --until "
-                        + lines.get(lines.size() - 1).at() + "\n");
+                text.append("for earlier events, add --until " + lines.getLast().at() + "\n");
             }
             unresponsive.forEach(node -> text.append(node + " did not answer, so its events are missing\n"));
             return text.toString();

@@ -82,8 +82,8 @@ public record ExternalTurnServerStatus(Status status, List<Host> hosts) {
             int port = transport == Protocol.UDP ? relay.udpPort() : relay.tcpPort();
             InetSocketAddress endpoint = new InetSocketAddress(address, port);
             tried.add(new Host(endpoint, probe.run(new ProbeTarget(relay.serverHost(), endpoint, transport), login)));
-            if (tried.get(tried.size() - 1).found().answered()) {
-                return tried.get(tried.size() - 1);
+            if (tried.getLast().found().answered()) {
+                return tried.getLast();
             }
         }
         return tried.get(0);

@@ -140,7 +140,7 @@ record CallQualityView(String name, boolean live, List<Member> members, boolean 
             .optional("members", OutputSchema.list(MEMBER), view -> view.detailed() ? view.byName() : null);
 
     ParticipantQuality latest() {
-        return members.get(members.size() - 1).quality();
+        return members.getLast().quality();
     }
 
     private List<Member> byName() {

@@ -174,7 +174,7 @@ public final class ParticipantReportCheck implements ParticipantEvidence {
     }
 
     private String describe(List<ParticipantQuality> some) {
-        ParticipantQuality last = some.get(some.size() - 1);
+        ParticipantQuality last = some.getLast();
         Duration age = last.updated().isAfter(now) ? Duration.ZERO : Duration.between(last.updated(), now);
         return (some.size() == 1
                         ? "a participant outside (reported"

@@ -135,7 +135,7 @@ public final class ArchiveFeature implements Feature, RoomExtension {
     private static Element metadata(List<ArchivedMessage> all) {
         Element.Builder metadata = Element.of("metadata", NAMESPACE);
         if (!all.isEmpty()) {
-            metadata.child(edge("start", all.get(0))).child(edge("end", all.get(all.size() - 1)));
+            metadata.child(edge("start", all.get(0))).child(edge("end", all.getLast()));
         }
         return metadata.build();
     }

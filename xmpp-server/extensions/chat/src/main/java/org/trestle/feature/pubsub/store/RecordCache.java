@@ -82,9 +82,7 @@ final class RecordCache {
             }
         }
         if (!page.complete()) {
-            return query.values()
-                    ? null
-                    : query.after(page.records().get(page.records().size() - 1).key());
+            return query.values() ? null : query.after(page.records().getLast().key());
         }
         if (query.values()) {
             query.keys().stream().filter(key -> !values.containsKey(key)).forEach(absent::add);

@@ -166,7 +166,7 @@ record SharedNodeKeeper(Tables tables, Store store, PubSubIndexStore index, Exec
                     free = MAX_WRITE_BYTES;
                 }
                 free -= bytes;
-                writes.get(writes.size() - 1)
+                writes.getLast()
                         .add(
                                 value == null
                                         ? new StoreOperation.Delete(holder, key, false)
