@@ -127,7 +127,7 @@ public final class AdmissionProtocol {
         public byte[] encode() {
             return FORMAT.write(out -> {
                 out.writeUTF(verdict.name());
-                VersionedEncoding.bytes(out, reason.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+                VersionedEncoding.longText(out, reason);
                 VersionedEncoding.bytes(out, certificate);
                 VersionedEncoding.bytes(out, ca);
                 out.writeInt(members.size());
@@ -143,7 +143,7 @@ public final class AdmissionProtocol {
         public static Response decode(byte[] bytes) {
             return FORMAT.read(bytes, in -> {
                 Verdict verdict = Verdict.valueOf(in.readUTF());
-                String reason = new String(VersionedEncoding.bytes(in), java.nio.charset.StandardCharsets.UTF_8);
+                String reason = VersionedEncoding.longText(in);
                 byte[] certificate = VersionedEncoding.bytes(in);
                 byte[] ca = VersionedEncoding.bytes(in);
                 int count = in.readInt();

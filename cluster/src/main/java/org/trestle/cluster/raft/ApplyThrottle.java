@@ -49,7 +49,7 @@ final class ApplyThrottle extends RaftServiceManager {
         super(raft, applyThread, sessions);
         this.raft = raft;
         this.onEntry = onEntry;
-        enqueued = field(RaftServiceManager.class, "lastEnqueued");
+        enqueued = CachingRaftLog.field(RaftServiceManager.class, "lastEnqueued");
         enqueuedIndex = enqueued.getLong(this);
         install = RaftServiceManager.class.getDeclaredMethod("install", Snapshot.class);
         install.setAccessible(true);
@@ -63,25 +63,19 @@ final class ApplyThrottle extends RaftServiceManager {
      */
     static void set(RaftContext raft, ThreadContextFactory sessions, Consumer<Indexed<? extends RaftLogEntry>> onEntry)
             throws ReflectiveOperationException {
-        Field managerField = field(RaftContext.class, "stateMachine");
+        Field managerField = CachingRaftLog.field(RaftContext.class, "stateMachine");
         Object idle = managerField.get(raft);
-        Field reader = field(RaftServiceManager.class, "reader");
+        Field reader = CachingRaftLog.field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
         reader.set(idle, null); // Dropping the reader releases its buffer.
         // The replaced service manager still checks every ten seconds whether to take a snapshot. Give it a future that
         // never completes, so that it assumes a snapshot is in progress and starts none.
-        field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
-        ThreadContext applyThread =
-                (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
+        CachingRaftLog.field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
+        ThreadContext applyThread = (ThreadContext)
+                CachingRaftLog.field(RaftContext.class, "stateContext").get(raft);
         // Linux shows only 15 characters of a name, in which Atomix's names for its two threads do not differ.
         applyThread.execute(() -> Thread.currentThread().setName("raft-apply"));
         managerField.set(raft, new ApplyThrottle(raft, applyThread, sessions, onEntry));
-    }
-
-    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
-        Field field = type.getDeclaredField(name);
-        field.setAccessible(true);
-        return field;
     }
 
     @Override

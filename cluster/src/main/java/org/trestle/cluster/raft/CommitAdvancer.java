@@ -21,8 +21,7 @@ final class CommitAdvancer {
 
     CommitAdvancer(RaftContext raft) throws ReflectiveOperationException {
         this.raft = raft;
-        appender = LeaderRole.class.getDeclaredField("appender");
-        appender.setAccessible(true);
+        appender = CachingRaftLog.field(LeaderRole.class, "appender");
         commit = appender.getType().getDeclaredMethod("commitEntries");
         commit.setAccessible(true);
     }

@@ -30,10 +30,8 @@ final class ElectionTimer {
         this.raft = raft;
         this.clock = clock;
         this.timers = timers;
-        timer = FollowerRole.class.getDeclaredField("heartbeatTimer");
-        timer.setAccessible(true);
-        random = FollowerRole.class.getDeclaredField("random");
-        random.setAccessible(true);
+        timer = CachingRaftLog.field(FollowerRole.class, "heartbeatTimer");
+        random = CachingRaftLog.field(FollowerRole.class, "random");
         sendPolls = FollowerRole.class.getDeclaredMethod("sendPollRequests");
         sendPolls.setAccessible(true);
     }

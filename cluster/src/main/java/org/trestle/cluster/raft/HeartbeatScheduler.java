@@ -42,8 +42,7 @@ final class HeartbeatScheduler {
         this.interval = interval;
         cancel = LeaderRole.class.getDeclaredMethod("cancelAppendTimer");
         cancel.setAccessible(true);
-        appender = LeaderRole.class.getDeclaredField("appender");
-        appender.setAccessible(true);
+        appender = CachingRaftLog.field(LeaderRole.class, "appender");
         append = appender.getType().getDeclaredMethod("appendEntries", RaftMemberContext.class);
         append.setAccessible(true);
     }

@@ -40,8 +40,7 @@ final class RaftContextFactory {
      */
     private static void forgetCancelled(ThreadContext thread) throws ReflectiveOperationException {
         if (thread instanceof SingleThreadContext) {
-            Field executor = SingleThreadContext.class.getDeclaredField("executor");
-            executor.setAccessible(true);
+            Field executor = CachingRaftLog.field(SingleThreadContext.class, "executor");
             ((ScheduledThreadPoolExecutor) executor.get(thread)).setRemoveOnCancelPolicy(true);
         }
     }

@@ -1,6 +1,5 @@
 package org.trestle.auth.ldap;
 
-import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +48,7 @@ public final class LdapSettingsStore {
             out.writeByte(settings.values().size());
             for (Map.Entry<LdapOption, String> entry : new TreeMap<>(settings.values()).entrySet()) {
                 out.writeUTF(entry.getKey().name());
-                VersionedEncoding.bytes(out, entry.getValue().getBytes(StandardCharsets.UTF_8));
+                VersionedEncoding.longText(out, entry.getValue());
             }
         });
         return tables.commit(Change.of().put(TABLE, settings.domain(), value).build());
@@ -65,9 +64,7 @@ public final class LdapSettingsStore {
             return FORMAT.read(row.value(), in -> {
                 Map<LdapOption, String> values = new EnumMap<>(LdapOption.class);
                 for (int left = in.readUnsignedByte(); left > 0; left--) {
-                    values.put(
-                            LdapOption.valueOf(in.readUTF()),
-                            new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8));
+                    values.put(LdapOption.valueOf(in.readUTF()), VersionedEncoding.longText(in));
                 }
                 return new LdapSettings(row.key(), values);
             });

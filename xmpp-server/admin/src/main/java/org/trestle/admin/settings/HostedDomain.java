@@ -3,7 +3,6 @@ package org.trestle.admin.settings;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
@@ -65,10 +64,10 @@ public record HostedDomain(String name, @Nullable Identity identity) {
 
     private static void write(DataOutputStream out, NamedPem file) throws IOException {
         out.writeUTF(file.name());
-        VersionedEncoding.bytes(out, file.pem().getBytes(StandardCharsets.UTF_8));
+        VersionedEncoding.longText(out, file.pem());
     }
 
     private static NamedPem read(DataInputStream in) throws IOException {
-        return new NamedPem(in.readUTF(), new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8));
+        return new NamedPem(in.readUTF(), VersionedEncoding.longText(in));
     }
 }

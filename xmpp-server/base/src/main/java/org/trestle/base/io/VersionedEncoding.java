@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
 /**
@@ -92,6 +93,15 @@ public record VersionedEncoding(int version) {
         for (int left = in.readInt(); left > 0; left--) {
             texts.add(in.readUTF());
         }
+    }
+
+    /** Writes a text of any length, prefixed with its size in four bytes. */
+    public static void longText(DataOutputStream out, String text) throws IOException {
+        bytes(out, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static String longText(DataInputStream in) throws IOException {
+        return new String(bytes(in), StandardCharsets.UTF_8);
     }
 
     /** Writes a byte array, prefixed with its length in four bytes. */

@@ -72,7 +72,7 @@ public record ConnectionPeer(
         return new ConnectionPeer(client, server, Path.EDGE, edge);
     }
 
-    private static InetSocketAddress internet(@Nullable SocketAddress address) {
+    public static InetSocketAddress internet(@Nullable SocketAddress address) {
         return address instanceof InetSocketAddress internet
                 ? internet
                 : InetSocketAddress.createUnresolved("local", 0);

@@ -1,6 +1,7 @@
 package org.trestle.operations.web;
 
 import java.util.concurrent.CompletionStage;
+import java.util.function.ToIntFunction;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
 import org.trestle.base.budget.RequestCost;
@@ -11,9 +12,9 @@ import org.trestle.net.http.HttpRouteResponse;
 /**
  * Redirects plain HTTP requests to HTTPS.
  *
- * @param port the HTTPS port as clients see it
+ * @param httpsPort returns the HTTPS port as the client of a request sees it
  */
-record HttpsRedirectRoute(int port) implements HttpRoute {
+record HttpsRedirectRoute(ToIntFunction<HttpRequest> httpsPort) implements HttpRoute {
     private static final int DEFAULT_HTTPS_PORT = 443;
 
     @Override
@@ -33,6 +34,7 @@ record HttpsRedirectRoute(int port) implements HttpRoute {
 
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
+        int port = httpsPort.applyAsInt(request);
         String host = request.host().replaceFirst(":\\d+$", "");
         return HttpRoute.now(request.redirectToHttps(port == DEFAULT_HTTPS_PORT ? host : host + ":" + port));
     }

@@ -40,7 +40,10 @@ public final class PublicHttpServers {
         routes.add(new GuestPageRoute(new PageRoute(dependencies.pages(), List.of(), dependencies.others())));
         secure = new HttpServer(new HttpServer.Settings(routes, tls, address -> false, HttpLimits.DEFAULT));
         plain = new HttpServer(new HttpServer.Settings(
-                List.of(dependencies.challenges(), new EdgeRedirectRoute(httpsPort)),
+                List.of(
+                        dependencies.challenges(),
+                        new HttpsRedirectRoute(
+                                request -> httpsPort.applyAsInt(request.peer().edge()))),
                 tls,
                 address -> false,
                 HttpLimits.DEFAULT));
@@ -78,29 +81,6 @@ public final class PublicHttpServers {
         @Override
         public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
             return request.path().equals("/") ? pages.answer(request, "/join") : pages.answer(request);
-        }
-    }
-
-    /** Redirects to the HTTPS port of the edge through which the request has arrived. */
-    private record EdgeRedirectRoute(ToIntFunction<@Nullable String> httpsPort) implements HttpRoute {
-        @Override
-        public HandlerPolicy policy() {
-            return AccessRule.EVERYONE.costing(RequestCost.MEMORY);
-        }
-
-        @Override
-        public boolean serves(String path) {
-            return true;
-        }
-
-        @Override
-        public boolean isPlain() {
-            return true;
-        }
-
-        @Override
-        public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
-            return new HttpsRedirectRoute(httpsPort.applyAsInt(request.peer().edge())).answer(request);
         }
     }
 }

@@ -131,7 +131,7 @@ public final class WebService {
         this.plain = new HttpServer(new HttpServer.Settings(
                 List.of(
                         dependencies.challenges(),
-                        new HttpsRedirectRoute(config.node().webPort())),
+                        new HttpsRedirectRoute(_ -> config.node().webPort())),
                 server::tls,
                 web.httpProxies(),
                 HttpLimits.DEFAULT));

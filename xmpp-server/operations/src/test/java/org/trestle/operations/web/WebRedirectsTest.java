@@ -51,15 +51,15 @@ final class WebRedirectsTest {
     void redirectToHttpsKeepsPathAndQuery() {
         assertEquals(
                 List.of("https://a.example" + TARGET),
-                locations(answer(new HttpsRedirectRoute(443), OUTSIDE, "a.example:80")));
+                locations(answer(new HttpsRedirectRoute(_ -> 443), OUTSIDE, "a.example:80")));
         assertEquals(
                 List.of("https://[2001:db8::1]:8443" + TARGET),
-                locations(answer(new HttpsRedirectRoute(8443), OUTSIDE, "[2001:db8::1]")));
+                locations(answer(new HttpsRedirectRoute(_ -> 8443), OUTSIDE, "[2001:db8::1]")));
     }
 
     @Test
     void internalHostThatAProxySubstitutedIsNotRevealed() {
-        assertEquals(List.of(), locations(answer(new HttpsRedirectRoute(443), OUTSIDE.asProxy(), "10.0.0.1:80")));
+        assertEquals(List.of(), locations(answer(new HttpsRedirectRoute(_ -> 443), OUTSIDE.asProxy(), "10.0.0.1:80")));
         assertEquals(
                 404,
                 answer(new HostMetaRoute(), OUTSIDE.asProxy(), "trestle.default.svc:8443")

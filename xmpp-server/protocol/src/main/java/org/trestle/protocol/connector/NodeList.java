@@ -46,15 +46,13 @@ public record NodeList(List<Node> nodes, @Nullable String clusterCa) {
      */
     public static NodeList read(Element list) {
         return new NodeList(
-                list.children().stream()
-                        .filter(node -> node.is("node", ConnectorProtocol.NAMESPACE))
+                list.children("node", ConnectorProtocol.NAMESPACE).stream()
                         .map(node -> new Node(
                                 required(node, "id"),
                                 required(node, "host"),
                                 Integer.parseInt(required(node, "component-port")),
                                 Integer.parseInt(required(node, "client-port")),
-                                node.children().stream()
-                                        .filter(child -> child.is("fingerprint", ConnectorProtocol.NAMESPACE))
+                                node.children("fingerprint", ConnectorProtocol.NAMESPACE).stream()
                                         .map(Element::text)
                                         .toList()))
                         .toList(),

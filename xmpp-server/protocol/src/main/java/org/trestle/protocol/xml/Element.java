@@ -87,6 +87,11 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return null;
     }
 
+    /** Returns the child elements with this name and namespace. */
+    public List<Element> children(String name, String namespace) {
+        return children().stream().filter(child -> child.is(name, namespace)).toList();
+    }
+
     /** Returns the concatenated text children, or an empty string if there are none. */
     public String text() {
         StringBuilder text = new StringBuilder();

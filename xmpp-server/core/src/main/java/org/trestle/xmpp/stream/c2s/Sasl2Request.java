@@ -58,8 +58,7 @@ record Sasl2Request(Element element) {
 
     /** Returns the names of the upgrade tasks that the client is willing to perform (XEP-0480). */
     List<String> upgradeTasks() {
-        return element.children().stream()
-                .filter(child -> child.is("upgrade", UPGRADE))
+        return element.children("upgrade", UPGRADE).stream()
                 .map(child -> child.text().strip())
                 .toList();
     }

@@ -123,8 +123,7 @@ public final class CallRegistry {
     private static @Nullable List<Seat> recordedSeats(Element state) {
         return "unknown".equals(state.attribute("seats"))
                 ? null
-                : state.children().stream()
-                        .filter(child -> child.is("seat", CallProtocol.NAMESPACE))
+                : state.children("seat", CallProtocol.NAMESPACE).stream()
                         .map(Seat::of)
                         .toList();
     }

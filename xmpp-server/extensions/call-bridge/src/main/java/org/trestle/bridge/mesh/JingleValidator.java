@@ -49,7 +49,7 @@ final class JingleValidator {
                 && !action.equals("transport-info")) {
             return "the action is not supported";
         }
-        List<Element> contents = named(jingle, "content", JINGLE);
+        List<Element> contents = jingle.children("content", JINGLE);
         if (contents.isEmpty() || contents.size() > MAX_CONTENTS) {
             return "it must have 1 to " + MAX_CONTENTS + " contents";
         }
@@ -67,7 +67,7 @@ final class JingleValidator {
         if (transport == null || isMissing(content, "name")) {
             return "a content needs a name and an ICE transport";
         }
-        for (Element candidate : named(transport, "candidate", ICE)) {
+        for (Element candidate : transport.children("candidate", ICE)) {
             if (isMissing(candidate, "ip") || !isNumber(candidate, "port", 65_535) || isMissing(candidate, "type")) {
                 return "a candidate needs an address, a port and a type";
             }
@@ -86,7 +86,7 @@ final class JingleValidator {
             return null;
         }
         Element description = content.child("description", RTP);
-        List<Element> codecs = description == null ? List.of() : named(description, "payload-type", RTP);
+        List<Element> codecs = description == null ? List.of() : description.children("payload-type", RTP);
         if (description == null
                 || !Set.of("audio", "video").contains(String.valueOf(description.attribute("media")))
                 || codecs.isEmpty()
@@ -103,12 +103,6 @@ final class JingleValidator {
             }
         }
         return element.children().stream().allMatch(JingleValidator::hasOnlyTokens);
-    }
-
-    private static List<Element> named(Element parent, String name, String namespace) {
-        return parent.children().stream()
-                .filter(child -> child.is(name, namespace))
-                .toList();
     }
 
     private static boolean isMissing(Element element, String attribute) {

@@ -381,9 +381,7 @@ final class CallBridgeRequestHandler {
     }
 
     private static List<Element> children(Element element, String name, int max) {
-        List<Element> children = element.children().stream()
-                .filter(child -> child.is(name, CallProtocol.NAMESPACE))
-                .toList();
+        List<Element> children = element.children(name, CallProtocol.NAMESPACE);
         if (children.size() > max) {
             throw new MeetingSpaceException(ErrorCategory.INVALID, "the request has more than " + max + " children");
         }

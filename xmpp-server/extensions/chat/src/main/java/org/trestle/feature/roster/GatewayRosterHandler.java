@@ -87,8 +87,7 @@ final class GatewayRosterHandler {
                     Condition.BAD_REQUEST, "the subscription must be none, to, from, both or remove");
         }
         String name = item.attribute("name");
-        List<String> groups = item.children().stream()
-                .filter(child -> child.is("group", RosterFeature.NAMESPACE))
+        List<String> groups = item.children("group", RosterFeature.NAMESPACE).stream()
                 .map(Element::text)
                 .toList();
         StanzaError invalid = validator.refusal(name, groups);

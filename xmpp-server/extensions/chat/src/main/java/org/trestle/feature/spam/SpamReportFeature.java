@@ -139,8 +139,7 @@ final class SpamReportFeature implements Feature {
      */
     private static CompletableFuture<String> reportedText(
             FeatureServices services, UserSession sender, Jid reported, Element report) {
-        List<String> ids = report.children().stream()
-                .filter(child -> child.is("stanza-id", "urn:xmpp:sid:0"))
+        List<String> ids = report.children("stanza-id", "urn:xmpp:sid:0").stream()
                 .map(child -> Objects.requireNonNullElse(child.attribute("id"), ""))
                 .filter(id -> !id.isEmpty() && id.length() <= MAX_STANZA_ID_CHARS)
                 .distinct()

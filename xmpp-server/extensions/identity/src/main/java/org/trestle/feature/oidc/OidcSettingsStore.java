@@ -1,6 +1,5 @@
 package org.trestle.feature.oidc;
 
-import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +35,7 @@ final class OidcSettingsStore {
                     : FORMAT.read(row.value(), in -> {
                         Map<OidcOption, String> values = new EnumMap<>(OidcOption.class);
                         for (int left = in.readUnsignedByte(); left > 0; left--) {
-                            values.put(
-                                    OidcOption.valueOf(in.readUTF()),
-                                    new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8));
+                            values.put(OidcOption.valueOf(in.readUTF()), VersionedEncoding.longText(in));
                         }
                         return new OidcSettings(values);
                     });
@@ -62,7 +59,7 @@ final class OidcSettingsStore {
             out.writeByte(settings.values().size());
             for (Map.Entry<OidcOption, String> entry : new TreeMap<>(settings.values()).entrySet()) {
                 out.writeUTF(entry.getKey().name());
-                VersionedEncoding.bytes(out, entry.getValue().getBytes(StandardCharsets.UTF_8));
+                VersionedEncoding.longText(out, entry.getValue());
             }
         });
         return tables.commit(Change.of().put(TABLE, KEY, value).build());

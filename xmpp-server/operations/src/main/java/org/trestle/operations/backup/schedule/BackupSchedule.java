@@ -3,7 +3,6 @@ package org.trestle.operations.backup.schedule;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +45,11 @@ record BackupSchedule(
             out.writeUTF(bucket.region());
             out.writeUTF(bucket.accessKey());
             out.writeUTF(bucket.secretKey());
-            writeText(out, bucket.trust());
+            VersionedEncoding.longText(out, bucket.trust());
             out.writeUTF(bucket.sessionToken());
             out.writeUTF(bucket.source().id());
         }
-        writeText(out, passphrase);
+        VersionedEncoding.longText(out, passphrase);
         out.writeLong(anchor.toEpochMilli());
         out.writeLong(interval.toMillis());
         out.writeInt(keep);
@@ -62,7 +61,7 @@ record BackupSchedule(
         return new BackupSchedule(
                 in.readUTF(),
                 in.readBoolean() ? readBucket(in) : null,
-                readText(in),
+                VersionedEncoding.longText(in),
                 Instant.ofEpochMilli(in.readLong()),
                 Duration.ofMillis(in.readLong()),
                 in.readInt(),
@@ -77,17 +76,9 @@ record BackupSchedule(
                 in.readUTF(),
                 in.readUTF(),
                 in.readUTF(),
-                readText(in),
+                VersionedEncoding.longText(in),
                 in.readUTF(),
                 S3CredentialSource.of(in.readUTF()));
-    }
-
-    private static void writeText(DataOutputStream out, String text) throws IOException {
-        VersionedEncoding.bytes(out, text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static String readText(DataInputStream in) throws IOException {
-        return new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8);
     }
 
     /** Omits the passphrase. */

@@ -1,6 +1,5 @@
 package org.trestle.operations.certificates.acme;
 
-import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -74,12 +73,12 @@ public final class AcmeDnsNameSelector {
                 servers.forEach(peer -> found.add(HostName.ofRelay(peer.name(), primary)));
             }
             found.stream()
-                    .filter(name -> !isAddress(name) && !isInternal(name))
+                    .filter(name -> !HostName.isAddress(name) && !isInternal(name))
                     .forEach(name -> names.add(SubjectAltNames.ascii(name)));
         }
         contributors.stream()
                 .flatMap(contributor -> contributor.get().stream())
-                .filter(name -> !isAddress(name))
+                .filter(name -> !HostName.isAddress(name))
                 .forEach(name -> names.add(SubjectAltNames.ascii(name)));
         return List.copyOf(names);
     }
@@ -133,9 +132,5 @@ public final class AcmeDnsNameSelector {
 
     private static boolean hasSuffix(String name, List<String> suffixes) {
         return suffixes.stream().anyMatch(SubjectAltNames.ascii(name)::endsWith);
-    }
-
-    private static boolean isAddress(String name) {
-        return NetUtil.createByteArrayFromIpAddressString(name) != null;
     }
 }

@@ -3,7 +3,6 @@ package org.trestle.operations.certificates.acme;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
@@ -89,7 +88,7 @@ public final class AcmeStore {
                                     : new Origin(
                                             in.readUTF(),
                                             readNames(in),
-                                            readText(in),
+                                            VersionedEncoding.longText(in),
                                             Instant.ofEpochMilli(in.readLong()))));
         }
 
@@ -99,8 +98,8 @@ public final class AcmeStore {
                 VersionedEncoding.bytes(out, chain);
                 if (origin != null) {
                     out.writeUTF(origin.directory());
-                    writeText(out, String.join(" ", origin.names()));
-                    writeText(out, origin.options());
+                    VersionedEncoding.longText(out, String.join(" ", origin.names()));
+                    VersionedEncoding.longText(out, origin.options());
                     out.writeLong(origin.obtained().toEpochMilli());
                 }
             });
@@ -214,7 +213,7 @@ public final class AcmeStore {
                 .put(TABLE, FINALIZED, FORMAT.write(out -> {
                     out.writeUTF(order.directory());
                     out.writeUTF(order.location());
-                    writeText(out, String.join(" ", order.names()));
+                    VersionedEncoding.longText(out, String.join(" ", order.names()));
                     writeKey(out, order.key());
                     out.writeLong(order.at().toEpochMilli());
                 }))
@@ -289,9 +288,9 @@ public final class AcmeStore {
                                 Instant.ofEpochMilli(in.readLong()),
                                 in.readInt(),
                                 Instant.ofEpochMilli(in.readLong()),
-                                readText(in),
-                                readText(in),
-                                in.available() == 0 ? "" : readText(in),
+                                VersionedEncoding.longText(in),
+                                VersionedEncoding.longText(in),
+                                in.available() == 0 ? "" : VersionedEncoding.longText(in),
                                 row.version()));
     }
 
@@ -309,23 +308,15 @@ public final class AcmeStore {
                             out.writeLong(progress.until().toEpochMilli());
                             out.writeInt(progress.failures());
                             out.writeLong(progress.next().toEpochMilli());
-                            writeText(out, progress.problem());
-                            writeText(out, progress.remedy());
-                            writeText(out, progress.plan());
+                            VersionedEncoding.longText(out, progress.problem());
+                            VersionedEncoding.longText(out, progress.remedy());
+                            VersionedEncoding.longText(out, progress.plan());
                         }),
                         progress.version())
                 .build());
     }
 
-    private static void writeText(DataOutputStream out, String text) throws IOException {
-        VersionedEncoding.bytes(out, text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static String readText(DataInputStream in) throws IOException {
-        return new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8);
-    }
-
     private static List<String> readNames(DataInputStream in) throws IOException {
-        return List.of(readText(in).split(" "));
+        return List.of(VersionedEncoding.longText(in).split(" "));
     }
 }

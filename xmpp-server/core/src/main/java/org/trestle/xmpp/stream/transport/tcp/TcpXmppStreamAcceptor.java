@@ -8,7 +8,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -213,15 +212,9 @@ public final class TcpXmppStreamAcceptor {
         }
     }
 
-    private static InetSocketAddress internet(@Nullable SocketAddress address) {
-        return address instanceof InetSocketAddress internet
-                ? internet
-                : InetSocketAddress.createUnresolved("local", 0);
-    }
-
     /** Returns the listening address. */
     public InetSocketAddress address() {
-        return internet(socket == null ? null : socket.address());
+        return ConnectionPeer.internet(socket == null ? null : socket.address());
     }
 
     /** Returns the registry that admits, tracks and counts the streams of this server. */

@@ -80,7 +80,7 @@ record EntityCapabilities(String algorithm, String node, String ver) {
     }
 
     private static List<String> features(Element info) {
-        return children(info, "feature", DiscoInfo.INFO).stream()
+        return info.children("feature", DiscoInfo.INFO).stream()
                 .map(feature -> attribute(feature, "var"))
                 .toList();
     }
@@ -119,7 +119,7 @@ record EntityCapabilities(String algorithm, String node, String ver) {
     }
 
     private static List<String> identities(Element info) {
-        return children(info, "identity", DiscoInfo.INFO).stream()
+        return info.children("identity", DiscoInfo.INFO).stream()
                 .map(identity -> List.of(
                         attribute(identity, "category"),
                         attribute(identity, "type"),
@@ -137,7 +137,7 @@ record EntityCapabilities(String algorithm, String node, String ver) {
      */
     private static @Nullable List<String> formParts(Element info) {
         Map<String, DataForm> forms = new TreeMap<>(OCTETS);
-        for (Element element : children(info, "x", DataForm.NAMESPACE)) {
+        for (Element element : info.children("x", DataForm.NAMESPACE)) {
             DataForm form = DataForm.read(element);
             if (form == null || (form.formType() != null && forms.put(form.formType(), form) != null)) {
                 return null;
@@ -159,12 +159,6 @@ record EntityCapabilities(String algorithm, String node, String ver) {
 
     private static boolean hasDuplicates(List<String> parts) {
         return new HashSet<>(parts).size() < parts.size();
-    }
-
-    private static List<Element> children(Element parent, String name, String namespace) {
-        return parent.children().stream()
-                .filter(child -> child.is(name, namespace))
-                .toList();
     }
 
     private static String attribute(Element element, String name) {

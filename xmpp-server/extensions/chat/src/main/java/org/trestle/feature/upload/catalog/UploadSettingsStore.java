@@ -78,12 +78,7 @@ public final class UploadSettingsStore {
 
     private static Bucket readBucket(DataInputStream in) throws IOException {
         S3Location location = new S3Location(
-                in.readUTF(),
-                in.readUTF(),
-                in.readUTF(),
-                in.readUTF(),
-                in.readUTF(),
-                new String(VersionedEncoding.bytes(in), UTF_8));
+                in.readUTF(), in.readUTF(), in.readUTF(), in.readUTF(), in.readUTF(), VersionedEncoding.longText(in));
         boolean enabled = in.readBoolean();
         if (in.available() > 0) {
             S3CredentialSource source = S3CredentialSource.of(in.readUTF());
@@ -106,7 +101,7 @@ public final class UploadSettingsStore {
                     location.secretKey())) {
                 out.writeUTF(field);
             }
-            VersionedEncoding.bytes(out, location.trust().getBytes(UTF_8));
+            VersionedEncoding.longText(out, location.trust());
             out.writeBoolean(bucket.enabled());
             if (!location.hasPermanentKeys()) {
                 out.writeUTF(location.source().id());
