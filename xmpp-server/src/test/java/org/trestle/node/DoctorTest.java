@@ -25,6 +25,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.base.address.TransportAddress;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.turn.checks.RelayAlarms;
@@ -77,13 +78,13 @@ final class DoctorTest {
         return with(
                 status,
                 status.peers().stream()
-                        .map(peer -> new ClusterStatus.Peer(
+                        .map(peer -> TestStatus.peer(
                                 peer.id(), peer.name(), peer.cluster(), peer.client(), true, true, Duration.ZERO))
                         .toList());
     }
 
     private static ClusterStatus with(ClusterStatus status, List<ClusterStatus.Peer> peers) {
-        return new ClusterStatus(
+        return TestStatus.of(
                 status.self(),
                 true,
                 status.role(),
@@ -385,7 +386,7 @@ final class DoctorTest {
     void duplicateMember() throws Exception {
         ClusterStatus three = node.status;
         NodeAddress place = three.peers().get(1).cluster();
-        ClusterStatus.Peer ghost = new ClusterStatus.Peer(
+        ClusterStatus.Peer ghost = TestStatus.peer(
                 FakeNode.GONE, "xmpp2", place, three.peers().get(1).client(), true, true, Duration.ZERO);
         node.status = with(
                 three,

@@ -10,12 +10,12 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Clone;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.MachineRecovery;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 
 /** The restored, cloned and moved machines of a {@link FakeNode}. They only change the status that the node reports. */
 final class FakeMachines implements MachineRecovery {
@@ -64,9 +64,9 @@ final class FakeMachines implements MachineRecovery {
         List<Peer> peers = TestClusterStatuses.allUp(FakeMembership.SELF).peers().stream()
                 .map(peer -> peer.id().equals(FakeMembership.SELF)
                         ? peer
-                        : new Peer(peer.id(), peer.name(), peer.cluster(), peer.client(), true, false, null))
+                        : TestStatus.peer(peer.id(), peer.name(), peer.cluster(), peer.client(), true, false, null))
                 .toList();
-        node.status = new ClusterStatus(
+        node.status = TestStatus.of(
                 FakeMembership.SELF, true, NodeRole.NO_QUORUM, 4, null, null, null, 1234, peers, null, null);
     }
 

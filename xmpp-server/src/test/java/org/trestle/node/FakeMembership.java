@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 
 /** The cluster membership of a {@link FakeNode}. Each operation only changes the status that the node reports. */
@@ -32,7 +33,7 @@ abstract class FakeMembership implements Membership {
             return CompletableFuture.completedFuture(null);
         }
         progress.accept("making the cluster's certificate authority");
-        status = new ClusterStatus(
+        status = TestStatus.of(
                 SELF,
                 true,
                 NodeRole.LEADER,

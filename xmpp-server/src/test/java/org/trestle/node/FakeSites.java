@@ -23,6 +23,7 @@ import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.MembershipPolicy;
 import org.trestle.operations.sites.SiteAlarms;
@@ -96,7 +97,7 @@ final class FakeSites implements SiteRecovery {
 
     private void show(List<Peer> peers) {
         boolean quorum = peers.stream().filter(Peer::up).count() > peers.size() / 2;
-        node.status = new ClusterStatus(
+        node.status = TestStatus.of(
                 FakeMembership.SELF,
                 true,
                 quorum ? NodeRole.LEADER : NodeRole.NO_QUORUM,

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.api.Sites;
+import org.trestle.cluster.api.TestStatus;
 
 /** Cluster statuses for the situations in which commands are tested. */
 final class TestClusterStatuses {
@@ -24,7 +25,7 @@ final class TestClusterStatuses {
     }
 
     static ClusterStatus alone(ClusterStatus.Peer self) {
-        return new ClusterStatus(
+        return TestStatus.of(
                 FakeNode.SELF,
                 false,
                 NodeRole.LEADER,
@@ -61,7 +62,7 @@ final class TestClusterStatuses {
                     null,
                     null));
         }
-        node.status = new ClusterStatus(
+        node.status = TestStatus.of(
                 before.self(),
                 true,
                 before.role(),
@@ -77,7 +78,7 @@ final class TestClusterStatuses {
 
     static ClusterStatus removed() {
         ClusterStatus before = three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
-        return new ClusterStatus(
+        return TestStatus.of(
                 before.self(),
                 true,
                 before.role(),
@@ -93,7 +94,7 @@ final class TestClusterStatuses {
 
     static ClusterStatus full() {
         ClusterStatus three = three(NodeRole.LEADER, FakeNode.SELF, true);
-        return new ClusterStatus(
+        return TestStatus.of(
                 three.self(),
                 true,
                 three.role(),
@@ -164,12 +165,12 @@ final class TestClusterStatuses {
                                     "raft-apply"));
         }
         NodeRole role = out.equals(FakeNode.SELF) ? NodeRole.NO_QUORUM : NodeRole.FOLLOWER;
-        return new ClusterStatus(FakeNode.SELF, true, role, 4, FakeNode.THIRD, null, null, 1234, peers, null, null);
+        return TestStatus.of(FakeNode.SELF, true, role, 4, FakeNode.THIRD, null, null, 1234, peers, null, null);
     }
 
     static ClusterStatus allUp(NodeId leader) {
         ClusterStatus three = three(leader.equals(FakeNode.SELF) ? NodeRole.LEADER : NodeRole.FOLLOWER, leader, true);
-        return new ClusterStatus(
+        return TestStatus.of(
                 three.self(),
                 true,
                 three.role(),
@@ -187,7 +188,7 @@ final class TestClusterStatuses {
     }
 
     static ClusterStatus three(NodeRole role, NodeId leader, boolean others) {
-        return new ClusterStatus(
+        return TestStatus.of(
                 FakeNode.SELF,
                 true,
                 role,
@@ -206,7 +207,7 @@ final class TestClusterStatuses {
 
     static ClusterStatus.Peer peer(NodeId id, int number, boolean up, Duration lastContact) {
         String host = "10.61.7." + number;
-        return new ClusterStatus.Peer(
+        return TestStatus.peer(
                 id, "xmpp" + number, new NodeAddress(host, 5290), new NodeAddress(host, 5222), true, up, lastContact);
     }
 }

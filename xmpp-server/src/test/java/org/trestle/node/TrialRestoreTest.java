@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.io.OutboundGate;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.edge.TestEdge;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.feature.edge.EdgeRecord;
@@ -66,7 +66,7 @@ final class TrialRestoreTest {
 
         NodeAddress member = new NodeAddress("127.0.0.1", RefusingPort.shared());
         original.status = TestClusterStatuses.alone(
-                new ClusterStatus.Peer(FakeNode.SELF, "xmpp1", member, member, true, true, Duration.ZERO));
+                TestStatus.peer(FakeNode.SELF, "xmpp1", member, member, true, true, Duration.ZERO));
         terminal.run(original.commands(), 0, "backup snapshot night");
     }
 
@@ -190,7 +190,7 @@ final class TrialRestoreTest {
             NodeAddress closed = new NodeAddress("127.0.0.1", RefusingPort.shared());
             NodeAddress open = new NodeAddress("127.0.0.1", live.clientPort);
             original.status = TestClusterStatuses.alone(
-                    new ClusterStatus.Peer(FakeNode.SELF, "xmpp1", closed, open, true, true, Duration.ZERO));
+                    TestStatus.peer(FakeNode.SELF, "xmpp1", closed, open, true, true, Duration.ZERO));
             terminal.run(original.commands(), 0, "backup snapshot unrelated");
             NodeUnderTest.until(
                     "the client port answers",

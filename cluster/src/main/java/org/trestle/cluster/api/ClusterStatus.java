@@ -72,56 +72,12 @@ public record ClusterStatus(
             Placement placement,
             @Nullable Duration roundTrip,
             @Nullable DialFailure dialFailure,
-            @Nullable String stuckThread) {
-
-        /** Creates a member without a placement, a round-trip time or a known problem. */
-        public Peer(
-                NodeId id,
-                String name,
-                NodeAddress cluster,
-                NodeAddress client,
-                boolean voting,
-                boolean up,
-                @Nullable Duration lastHeard) {
-            this(id, name, cluster, client, voting, up, lastHeard, false, Placement.NONE, null, null, null);
-        }
-    }
+            @Nullable String stuckThread) {}
 
     public ClusterStatus {
         peers = List.copyOf(peers);
         clones = List.copyOf(clones);
         brokenLinks = List.copyOf(brokenLinks);
-    }
-
-    /** Creates the status of a cluster that has one history, no clones and no broken links. */
-    public ClusterStatus(
-            NodeId self,
-            boolean clustered,
-            NodeRole role,
-            long term,
-            @Nullable NodeId leader,
-            @Nullable Duration sinceLeaderChange,
-            @Nullable Instant lastLeaderChange,
-            long commitIndex,
-            List<Peer> peers,
-            @Nullable String notice,
-            @Nullable ReplicatedStateMemoryUsage state) {
-        this(
-                self,
-                clustered,
-                role,
-                term,
-                leader,
-                sinceLeaderChange,
-                lastLeaderChange,
-                commitIndex,
-                peers,
-                notice,
-                state,
-                null,
-                List.of(),
-                List.of(),
-                null);
     }
 
     /** Returns this status with another fork and other clones. */

@@ -27,16 +27,4 @@ public record LogStatus(
     public LogStatus {
         members = List.copyOf(members);
     }
-
-    /** Creates the status of a node that has never transferred leadership. */
-    public LogStatus(
-            boolean leading,
-            long term,
-            @Nullable NodeId leader,
-            long commitIndex,
-            long appliedIndex,
-            long lastQuorumContact,
-            List<Member> members) {
-        this(leading, term, leader, commitIndex, appliedIndex, lastQuorumContact, members, 0);
-    }
 }

@@ -17,6 +17,8 @@ import org.trestle.cluster.api.HistoryFork;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.ReplicatedStateMemoryUsage;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.Divergence;
 import org.trestle.cluster.log.LogStatus;
@@ -40,26 +42,14 @@ final class ClusterStatusBuilder {
             @Nullable String waitingReason) {
         if (localMember == null) {
             Peer ownPeer = self(components, null, self, false);
-            return new ClusterStatus(
-                    self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(ownPeer), notice, null);
+            return joining(self, List.of(ownPeer), notice, null);
         }
         LogStatus log = localMember.log().status();
         List<Peer> peers = peers(components, localMember, log, self);
         boolean clustered = MembershipMetadataTable.clustered(components.tables()) || peers.size() > 1;
         if (waitingReason != null && !clustered) {
             String reason = localMember.problem().isEmpty() ? waitingReason : localMember.problem();
-            return new ClusterStatus(
-                    self,
-                    false,
-                    NodeRole.JOINING,
-                    0,
-                    null,
-                    null,
-                    null,
-                    0,
-                    peers,
-                    reason,
-                    components.state().use());
+            return joining(self, peers, reason, components.state().use());
         }
         return new ClusterStatus(
                 self,
@@ -79,6 +69,26 @@ final class ClusterStatusBuilder {
                 localMember.clones(),
                 localMember.brokenLinks().brokenLinks(),
                 localMember.identity().cluster(components.timers().now()));
+    }
+
+    private static ClusterStatus joining(
+            NodeId self, List<Peer> peers, @Nullable String notice, @Nullable ReplicatedStateMemoryUsage state) {
+        return new ClusterStatus(
+                self,
+                false,
+                NodeRole.JOINING,
+                0,
+                null,
+                null,
+                null,
+                0,
+                peers,
+                notice,
+                state,
+                null,
+                List.of(),
+                List.of(),
+                null);
     }
 
     private static @Nullable HistoryFork fork(Map<NodeId, Divergence> divergences, List<Peer> peers, NodeId self) {
@@ -165,7 +175,19 @@ final class ClusterStatusBuilder {
         Duration sinceContact = liveness.sinceHeard(id);
         if (member == null) {
             NodeAddress unknownAddress = new NodeAddress("unknown", 1);
-            return new Peer(id, "unknown", unknownAddress, unknownAddress, voting, up, sinceContact);
+            return new Peer(
+                    id,
+                    "unknown",
+                    unknownAddress,
+                    unknownAddress,
+                    voting,
+                    up,
+                    sinceContact,
+                    false,
+                    Placement.NONE,
+                    null,
+                    null,
+                    null);
         }
         boolean stalled = localMember.diskStalls().isStalled(id);
         return new Peer(

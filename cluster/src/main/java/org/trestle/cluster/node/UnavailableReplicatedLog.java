@@ -17,7 +17,7 @@ final class UnavailableReplicatedLog implements ReplicatedLog {
     static final UnavailableReplicatedLog WAITING =
             new UnavailableReplicatedLog("waits for the cluster that trestle.cluster.peers names");
 
-    private static final LogStatus NOTHING = new LogStatus(false, 0, null, 0, 0, 0, List.of());
+    private static final LogStatus NOTHING = new LogStatus(false, 0, null, 0, 0, 0, List.of(), 0);
 
     private final String reason;
 

@@ -198,7 +198,8 @@ final class LivenessCluster {
                 real.commitIndex(),
                 real.appliedIndex(),
                 real.lastQuorumContact(),
-                real.members());
+                real.members(),
+                0);
     }
 
     private LivenessCommands announcer(TestNode node) {

@@ -13,6 +13,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TestStatus;
 
 final class MembershipPolicyTest {
     private static final NodeId NEW = id(9);
@@ -26,7 +27,7 @@ final class MembershipPolicyTest {
     }
 
     private static Peer peer(int n, boolean up) {
-        return new Peer(
+        return TestStatus.peer(
                 id(n),
                 "n" + n,
                 address(n),

@@ -11,6 +11,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.TestStatus;
 
 final class MemberViewCacheTest {
     private static final NodeId SELF = new NodeId("0000000000000001");
@@ -24,7 +25,7 @@ final class MemberViewCacheTest {
     private Runnable whileBuilding = () -> {};
 
     private List<ClusterStatus.Peer> peers() {
-        ClusterStatus.Peer peer = new ClusterStatus.Peer(OTHER, name, ADDRESS, ADDRESS, true, up, null);
+        ClusterStatus.Peer peer = TestStatus.peer(OTHER, name, ADDRESS, ADDRESS, true, up, null);
         whileBuilding.run();
         return List.of(peer);
     }

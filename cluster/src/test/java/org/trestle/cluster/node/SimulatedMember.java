@@ -34,6 +34,7 @@ import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.bus.PeerTransportNodeBus;
 import org.trestle.cluster.bus.UnacknowledgedFrameStore;
 import org.trestle.cluster.clock.ClockSynchronizer;
@@ -302,7 +303,7 @@ public final class SimulatedMember implements Cluster {
     public ClusterStatus status() {
         LogStatus status = log.status();
         NodeRole role = !serving() ? NodeRole.NO_QUORUM : status.leading() ? NodeRole.LEADER : NodeRole.FOLLOWER;
-        return new ClusterStatus(
+        return TestStatus.of(
                 self(),
                 true,
                 role,

@@ -72,7 +72,8 @@ public final class LocalLog implements ReplicatedLog {
 
     @Override
     public LogStatus status() {
-        return new LogStatus(true, 1, self, index, index, System.nanoTime(), List.of(new LogStatus.Member(self, true)));
+        return new LogStatus(
+                true, 1, self, index, index, System.nanoTime(), List.of(new LogStatus.Member(self, true)), 0);
     }
 
     @Override

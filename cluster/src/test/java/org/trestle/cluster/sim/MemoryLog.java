@@ -496,7 +496,8 @@ final class MemoryLog implements ReplicatedLog {
                 commit,
                 applier.applied(),
                 quorumContactNanos,
-                applier.members());
+                applier.members(),
+                0);
     }
 
     private void changed() {

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 
 final class ClusterTaskTest {
     private static final NodeId SELF = new NodeId("0000000000000001");
@@ -32,7 +32,7 @@ final class ClusterTaskTest {
             new Class<?>[] {Cluster.class},
             (proxy, method, arguments) -> method.getName().equals("serving")
                     ? serving
-                    : new ClusterStatus(SELF, true, role, 1, SELF, null, null, 0, List.of(), null, null));
+                    : TestStatus.of(SELF, true, role, 1, SELF, null, null, 0, List.of(), null, null));
 
     private final ClusterTask task =
             new ClusterTask(cluster, timers, new BackgroundTaskHealth("test", registry), () -> pending, () -> {

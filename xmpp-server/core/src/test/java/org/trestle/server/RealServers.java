@@ -23,7 +23,10 @@ import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.admission.ConcurrentHandshakeLimiter;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -64,7 +67,10 @@ public abstract class RealServers {
             Duration.ofHours(1),
             Duration.ofHours(1),
             Duration.ofHours(1),
-            Duration.ofHours(1));
+            Duration.ofHours(1),
+            StreamManagementLimits.DEFAULT,
+            MemoryLimits.DEFAULT,
+            SessionCapacity.DEFAULT);
 
     @BeforeEach
     void start() throws Exception {

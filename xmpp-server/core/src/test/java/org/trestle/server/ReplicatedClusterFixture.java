@@ -8,7 +8,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.protocol.jid.BareJid;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three nodes, each the standby of the previous one. Alice is connected to the first, and Bob to the second. */
@@ -22,7 +25,10 @@ public abstract class ReplicatedClusterFixture {
             Duration.ofMillis(250),
             Duration.ofSeconds(60),
             Duration.ofDays(30),
-            Duration.ofDays(30));
+            Duration.ofDays(30),
+            StreamManagementLimits.DEFAULT,
+            MemoryLimits.DEFAULT,
+            SessionCapacity.DEFAULT);
 
     public TestCluster cluster;
     public Peer alice;

@@ -305,7 +305,7 @@ public final class SharedLog {
 
         @Override
         public LogStatus status() {
-            return new LogStatus(true, 1, self, entries.size(), entries.size(), System.nanoTime(), List.of());
+            return new LogStatus(true, 1, self, entries.size(), entries.size(), System.nanoTime(), List.of(), 0);
         }
 
         @Override

@@ -57,6 +57,7 @@ import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
@@ -529,7 +530,7 @@ public final class TestCluster implements AutoCloseable {
                             null,
                             null))
                     .toList();
-            return new ClusterStatus(
+            return TestStatus.of(
                     id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers, null, null);
         }
 

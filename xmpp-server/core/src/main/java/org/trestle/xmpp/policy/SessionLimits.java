@@ -43,31 +43,10 @@ public record SessionLimits(
             Duration.ofMillis(250),
             Duration.ofSeconds(60),
             Duration.ofSeconds(120),
-            Duration.ofSeconds(30));
-
-    /** Uses the default limits for stream management, and derives the memory limits and the capacity from the memory of this JVM. */
-    public SessionLimits(
-            int maxSessions,
-            int maxDirected,
-            int maxExcessBytes,
-            int maxTrackedPresences,
-            Duration maxPause,
-            Duration slowReaderTimeout,
-            Duration idleTimeout,
-            Duration pingTimeout) {
-        this(
-                maxSessions,
-                maxDirected,
-                maxExcessBytes,
-                maxTrackedPresences,
-                maxPause,
-                slowReaderTimeout,
-                idleTimeout,
-                pingTimeout,
-                StreamManagementLimits.DEFAULT,
-                MemoryLimits.DEFAULT,
-                SessionCapacity.DEFAULT);
-    }
+            Duration.ofSeconds(30),
+            StreamManagementLimits.DEFAULT,
+            MemoryLimits.DEFAULT,
+            SessionCapacity.DEFAULT);
 
     public SessionLimits withCapacity(SessionCapacity other) {
         return new SessionLimits(

@@ -22,7 +22,10 @@ import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.StreamError;
 
 /** A recipient that does not read pauses its senders and is eventually disconnected. An idle peer is pinged. */
@@ -39,7 +42,17 @@ final class BackPressureTest {
         cluster = new TestCluster(
                 2,
                 new SessionLimits(
-                        5, 5, EXCESS * STANZA, 100, HOLD, SLOW, Duration.ofSeconds(120), Duration.ofSeconds(30)));
+                        5,
+                        5,
+                        EXCESS * STANZA,
+                        100,
+                        HOLD,
+                        SLOW,
+                        Duration.ofSeconds(120),
+                        Duration.ofSeconds(30),
+                        StreamManagementLimits.DEFAULT,
+                        MemoryLimits.DEFAULT,
+                        SessionCapacity.DEFAULT));
     }
 
     @AfterEach

@@ -32,7 +32,10 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.BindResult;
 
@@ -53,7 +56,10 @@ final class SessionsTest {
                         Duration.ofMillis(250),
                         LONG,
                         Duration.ofSeconds(120),
-                        Duration.ofSeconds(30)));
+                        Duration.ofSeconds(30),
+                        StreamManagementLimits.DEFAULT,
+                        MemoryLimits.DEFAULT,
+                        SessionCapacity.DEFAULT));
     }
 
     @AfterEach

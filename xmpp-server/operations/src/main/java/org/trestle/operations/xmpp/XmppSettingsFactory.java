@@ -25,8 +25,10 @@ import org.trestle.runtime.shell.BuildInfo;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.XmppSettings;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -175,6 +177,9 @@ public final class XmppSettingsFactory {
                 defaults.maxPause(),
                 defaults.slowReaderTimeout(),
                 defaults.idleTimeout(),
-                defaults.pingTimeout());
+                defaults.pingTimeout(),
+                StreamManagementLimits.DEFAULT,
+                MemoryLimits.DEFAULT,
+                SessionCapacity.DEFAULT);
     }
 }

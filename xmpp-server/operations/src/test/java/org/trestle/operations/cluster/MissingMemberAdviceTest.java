@@ -15,6 +15,7 @@ import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TestStatus;
 
 final class MissingMemberAdviceTest {
     private static ClusterStatus.Peer member(int number, @Nullable DialFailure failure) {
@@ -68,7 +69,7 @@ final class MissingMemberAdviceTest {
             String expected) {
         List<ClusterStatus.Peer> peers =
                 List.of(member(1, null), member(2, hasQuorum ? null : failure), member(3, failure));
-        ClusterStatus status = new ClusterStatus(
+        ClusterStatus status = TestStatus.of(
                 peers.get(0).id(),
                 true,
                 hasQuorum ? NodeRole.LEADER : NodeRole.NO_QUORUM,
@@ -92,7 +93,7 @@ final class MissingMemberAdviceTest {
         ClusterStatus.Peer lost = member(3, name, DialFailure.UNREACHABLE, Duration.ofHours(1));
         List<ClusterStatus.Peer> peers = List.of(member(1, null), member(2, null), lost);
         ClusterStatus status =
-                new ClusterStatus(peers.get(0).id(), true, NodeRole.LEADER, 1, null, null, null, 1, peers, null, null);
+                TestStatus.of(peers.get(0).id(), true, NodeRole.LEADER, 1, null, null, null, 1, peers, null, null);
         String remedy = MissingMemberAdvice.of(status, lost, null, "start").remedy();
         assertTrue(remedy.endsWith("\"xmpp cluster remove " + argument + "\""), remedy);
     }

@@ -12,10 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.base.time.SimTimers;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 
 final class StartupWaitTest {
     private final SimTimers timers = new SimTimers();
@@ -24,11 +24,11 @@ final class StartupWaitTest {
     private void start(int members, int up) {
         NodeAddress address = new NodeAddress("192.0.2.1", 5290);
         List<Peer> peers = IntStream.rangeClosed(1, members)
-                .mapToObj(i ->
-                        new Peer(new NodeId("%016x".formatted(i)), "node" + i, address, address, true, i <= up, null))
+                .mapToObj(i -> TestStatus.peer(
+                        new NodeId("%016x".formatted(i)), "node" + i, address, address, true, i <= up, null))
                 .toList();
         startup.start(
-                () -> new ClusterStatus(
+                () -> TestStatus.of(
                         peers.get(0).id(), true, NodeRole.JOINING, 1, null, null, null, 1, peers, null, null),
                 timers);
     }

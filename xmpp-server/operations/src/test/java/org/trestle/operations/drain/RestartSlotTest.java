@@ -28,6 +28,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.operations.drain.RestartSlotRequest.Purpose;
 import org.trestle.protocol.connector.ProgramState;
@@ -345,7 +346,7 @@ final class RestartSlotTest {
             case "serving" -> quorum;
             case "standbys" -> standbys();
             case "status" ->
-                new ClusterStatus(
+                TestStatus.of(
                         id,
                         true,
                         NodeRole.FOLLOWER,
@@ -410,7 +411,7 @@ final class RestartSlotTest {
 
         ClusterStatus.Peer peer() {
             NodeAddress address = new NodeAddress(name, 5290);
-            return new ClusterStatus.Peer(id, name, address, address, true, up, Duration.ZERO);
+            return TestStatus.peer(id, name, address, address, true, up, Duration.ZERO);
         }
     }
 }

@@ -15,6 +15,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TestStatus;
 
 /** Tests the drain of the site {@code east} in a cluster of 2+2+1. */
 final class SiteDrainCheckTest {
@@ -56,7 +57,7 @@ final class SiteDrainCheckTest {
         SiteMemberLoad east = SiteMemberLoad.of(load(true, true, 100).row());
         return new SiteDrainCheck(
                         "east",
-                        new ClusterStatus(id(0), true, NodeRole.LEADER, 1, id(0), null, null, 0, peers, null, null),
+                        TestStatus.of(id(0), true, NodeRole.LEADER, 1, id(0), null, null, 0, peers, null, null),
                         Map.of(id(0), east, id(1), east, id(2), west, id(3), west),
                         draining,
                         services,

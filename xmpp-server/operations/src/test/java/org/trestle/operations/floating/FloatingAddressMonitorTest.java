@@ -31,6 +31,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.runtime.ports.FloatingAddressStore;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -74,7 +75,7 @@ final class FloatingAddressMonitorTest {
                         case "level" -> level;
                         case "rpc" -> this;
                         case "status" ->
-                            new ClusterStatus(id, true, NodeRole.FOLLOWER, 1, null, null, null, 1, peers(), null, null);
+                            TestStatus.of(id, true, NodeRole.FOLLOWER, 1, null, null, null, 1, peers(), null, null);
                         default -> throw new UnsupportedOperationException(method.getName());
                     });
             monitor = new FloatingAddressMonitor(
@@ -102,7 +103,7 @@ final class FloatingAddressMonitorTest {
     private List<ClusterStatus.Peer> peers() {
         NodeAddress address = new NodeAddress("10.0.0.11", 5290);
         return members.stream()
-                .map(each -> new ClusterStatus.Peer(each.id, each.name, address, address, true, each.up, Duration.ZERO))
+                .map(each -> TestStatus.peer(each.id, each.name, address, address, true, each.up, Duration.ZERO))
                 .toList();
     }
 

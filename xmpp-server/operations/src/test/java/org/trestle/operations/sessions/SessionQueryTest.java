@@ -34,6 +34,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalNode;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.server.ConnectedPeerInfo;
@@ -231,7 +232,7 @@ final class SessionQueryTest {
     private record ThreeNodeCluster(NodeId self, NodeRpc rpc) implements Cluster {
         private static ClusterStatus.Peer peer(NodeId id, String name) {
             NodeAddress address = new NodeAddress("127.0.0.1", 5290);
-            return new ClusterStatus.Peer(id, name, address, address, true, true, Duration.ZERO);
+            return TestStatus.peer(id, name, address, address, true, true, Duration.ZERO);
         }
 
         @Override
@@ -253,7 +254,7 @@ final class SessionQueryTest {
         public ClusterStatus status() {
             List<ClusterStatus.Peer> peers =
                     List.of(peer(HERE, "here"), peer(THERE, "there"), peer(LocalNode.SELF, "local"));
-            return new ClusterStatus(self, true, NodeRole.FOLLOWER, 1, self, null, null, 0, peers, null, null);
+            return TestStatus.of(self, true, NodeRole.FOLLOWER, 1, self, null, null, 0, peers, null, null);
         }
 
         @Override

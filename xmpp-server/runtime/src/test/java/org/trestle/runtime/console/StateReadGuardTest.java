@@ -11,6 +11,7 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 
 /** The age of the state of a node without a quorum is the time since its last contact with a majority. */
 final class StateReadGuardTest {
@@ -18,10 +19,10 @@ final class StateReadGuardTest {
         NodeId self = new NodeId("1f00000000000001");
         NodeAddress place = new NodeAddress("10.61.7.1", 5290);
         List<ClusterStatus.Peer> peers = new ArrayList<>();
-        peers.add(new ClusterStatus.Peer(self, "xmpp1", place, place, true, true, Duration.ZERO));
+        peers.add(TestStatus.peer(self, "xmpp1", place, place, true, true, Duration.ZERO));
         for (int i = 0; i < lastContacts.length; i++) {
             Integer seconds = lastContacts[i];
-            peers.add(new ClusterStatus.Peer(
+            peers.add(TestStatus.peer(
                     new NodeId("2f0000000000000" + i),
                     "xmpp" + (i + 2),
                     place,
@@ -31,7 +32,7 @@ final class StateReadGuardTest {
                     seconds == null ? null : Duration.ofSeconds(seconds)));
         }
         return StateReadGuard.age(
-                new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers, null, null));
+                TestStatus.of(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers, null, null));
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.TestStatus;
 
 /** A fake cluster that provides only its member list and RPCs. */
 public final class TestMembers {
@@ -30,10 +31,9 @@ public final class TestMembers {
         for (NodeId member : members) {
             int number = peers.size() + 1;
             NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
-            peers.add(new ClusterStatus.Peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
+            peers.add(TestStatus.peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
         }
-        ClusterStatus status =
-                new ClusterStatus(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers, null, null);
+        ClusterStatus status = TestStatus.of(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers, null, null);
         return (Cluster) Proxy.newProxyInstance(
                 TestMembers.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},

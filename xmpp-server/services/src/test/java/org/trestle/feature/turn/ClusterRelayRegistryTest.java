@@ -45,6 +45,7 @@ import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 import org.trestle.runtime.relay.EmbeddedTurnRelay;
@@ -469,10 +470,10 @@ final class ClusterRelayRegistryTest {
         public ClusterStatus status() {
             NodeAddress address = new NodeAddress("10.61.7.1", 5222);
             List<ClusterStatus.Peer> peers = List.of(SELF, SECOND, THIRD).stream()
-                    .map(node -> new ClusterStatus.Peer(
+                    .map(node -> TestStatus.peer(
                             node, node.value(), address, address, true, !down.contains(node), Duration.ZERO))
                     .toList();
-            return new ClusterStatus(SELF, true, NodeRole.FOLLOWER, 1, SECOND, null, null, 1, peers, null, null);
+            return TestStatus.of(SELF, true, NodeRole.FOLLOWER, 1, SECOND, null, null, 1, peers, null, null);
         }
 
         @Override

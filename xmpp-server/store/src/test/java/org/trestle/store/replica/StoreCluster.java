@@ -38,6 +38,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.LocalLog;
 import org.trestle.cluster.sim.TestTables;
@@ -300,10 +301,10 @@ public final class StoreCluster implements AutoCloseable, Timers {
         private ClusterStatus status() {
             List<ClusterStatus.Peer> peers = new ArrayList<>();
             for (Member member : members) {
-                peers.add(new ClusterStatus.Peer(
+                peers.add(TestStatus.peer(
                         member.id, "node" + peers.size(), ADDRESS, ADDRESS, true, member.up, Duration.ZERO));
             }
-            return new ClusterStatus(
+            return TestStatus.of(
                     id,
                     true,
                     this == node(0) ? NodeRole.LEADER : NodeRole.FOLLOWER,

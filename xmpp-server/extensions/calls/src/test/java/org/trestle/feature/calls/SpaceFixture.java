@@ -19,6 +19,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.TestTables;
@@ -97,7 +98,7 @@ public final class SpaceFixture implements Cluster {
 
     @Override
     public ClusterStatus status() {
-        return new ClusterStatus(self(), true, NodeRole.LEADER, 1, self(), null, null, 0, peers, null, null);
+        return TestStatus.of(self(), true, NodeRole.LEADER, 1, self(), null, null, 0, peers, null, null);
     }
 
     @Override

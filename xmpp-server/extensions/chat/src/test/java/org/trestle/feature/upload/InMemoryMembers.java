@@ -37,6 +37,7 @@ import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.Sites;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.support.TestCapabilities;
 import org.trestle.store.ShiftedTimers;
@@ -152,7 +153,7 @@ public final class InMemoryMembers implements Timers {
                     .map(ClusterStatus.Peer::id)
                     .findFirst()
                     .orElse(null);
-            return new ClusterStatus(
+            return TestStatus.of(
                     id,
                     true,
                     id.equals(leader) ? NodeRole.LEADER : NodeRole.FOLLOWER,

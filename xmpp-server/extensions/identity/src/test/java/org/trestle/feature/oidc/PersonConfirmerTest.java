@@ -23,9 +23,9 @@ import org.trestle.auth.accounts.AdministratorCredential;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.feature.oidc.PersonConfirmer.Mode;
 import org.trestle.feature.oidc.PersonConfirmer.Outcome;
 
@@ -280,7 +280,7 @@ final class PersonConfirmerTest extends SignInFixture {
                 "serving",
                 true,
                 "status",
-                new ClusterStatus(self, true, NodeRole.LEADER, 1, self, null, null, 0, List.of(), null, null));
+                TestStatus.of(self, true, NodeRole.LEADER, 1, self, null, null, 0, List.of(), null, null));
         Cluster cluster = (Cluster) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Cluster.class},

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor.NodeLoad;
@@ -142,7 +143,7 @@ final class ActivityMonitorTest {
 
         @Override
         public ClusterStatus status() {
-            return new ClusterStatus(
+            return TestStatus.of(
                     self,
                     true,
                     NodeRole.FOLLOWER,
@@ -158,7 +159,7 @@ final class ActivityMonitorTest {
 
         private static ClusterStatus.Peer peer(NodeId id, int number) {
             NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
-            return new ClusterStatus.Peer(id, "node" + number, address, address, true, true, Duration.ZERO);
+            return TestStatus.peer(id, "node" + number, address, address, true, true, Duration.ZERO);
         }
 
         @Override

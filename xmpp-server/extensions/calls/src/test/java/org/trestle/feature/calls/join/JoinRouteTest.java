@@ -32,9 +32,9 @@ import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.address.NodeAddress;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.calls.SpaceFixture;
 import org.trestle.feature.calls.space.JoinPageImage;
@@ -118,7 +118,7 @@ final class JoinRouteTest {
         return new MemberView(
                 FIRST,
                 List.of(FIRST, SECOND).stream()
-                        .map(id -> new ClusterStatus.Peer(id, id.value(), address, address, true, true, Duration.ZERO))
+                        .map(id -> TestStatus.peer(id, id.value(), address, address, true, true, Duration.ZERO))
                         .toList());
     }
 

@@ -32,6 +32,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.outbound.WebhookRefusedException;
 import org.trestle.operations.cluster.ClusterCapability;
@@ -63,7 +64,7 @@ final class NotificationOrderTest {
     private ClusterStatus status(int self) {
         NodeAddress address = new NodeAddress("10.61.7.1", 5222);
         int leader = isolated == 0 ? 1 : 0;
-        return new ClusterStatus(
+        return TestStatus.of(
                 id(self),
                 true,
                 self == leader ? NodeRole.LEADER : NodeRole.FOLLOWER,
@@ -73,7 +74,7 @@ final class NotificationOrderTest {
                 null,
                 1,
                 Stream.of(0, 1)
-                        .map(node -> new ClusterStatus.Peer(
+                        .map(node -> TestStatus.peer(
                                 id(node), "xmpp" + node, address, address, true, node != isolated, Duration.ZERO))
                         .toList(),
                 null,
