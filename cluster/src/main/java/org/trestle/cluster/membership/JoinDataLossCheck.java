@@ -1,5 +1,6 @@
 package org.trestle.cluster.membership;
 
+import com.google.common.collect.Lists;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -169,8 +170,7 @@ final class JoinDataLossCheck {
      */
     private static List<Row> inside(Set<String> ends, List<Row> rows) {
         List<Row> inside = new ArrayList<>();
-        for (int from = 0; from < rows.size(); from += TableDiffProtocol.ROWS_PER_RANGE) {
-            List<Row> range = rows.subList(from, Math.min(from + TableDiffProtocol.ROWS_PER_RANGE, rows.size()));
+        for (List<Row> range : Lists.partition(rows, TableDiffProtocol.ROWS_PER_RANGE)) {
             if (ends.contains(range.getLast().key())) {
                 inside.addAll(range);
             }

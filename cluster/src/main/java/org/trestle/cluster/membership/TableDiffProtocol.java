@@ -1,5 +1,6 @@
 package org.trestle.cluster.membership;
 
+import com.google.common.collect.Lists;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -102,8 +103,7 @@ public final class TableDiffProtocol {
      */
     static List<DiffRequest> ranges(String invitation, String table, List<Row> rows) {
         List<Entry> entries = new ArrayList<>();
-        for (int from = 0; from < rows.size(); from += ROWS_PER_RANGE) {
-            List<Row> range = rows.subList(from, Math.min(from + ROWS_PER_RANGE, rows.size()));
+        for (List<Row> range : Lists.partition(rows, ROWS_PER_RANGE)) {
             entries.add(new Entry(range.getLast().key(), hash(range)));
         }
         return split(invitation, RANGES_PREFIX + table, entries);

@@ -169,11 +169,10 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
             TransportFactory links,
             CrashPoint crashes,
             CommittedStoreWriteSink records) {
-        ExecutorService files = Executors.newSingleThreadExecutor(task -> {
-            Thread thread = new Thread(task, "cluster-files-" + settings.name());
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService files = Executors.newSingleThreadExecutor(Thread.ofPlatform()
+                .name("cluster-files-" + settings.name())
+                .daemon()
+                .factory());
         LocalJoinLeaveOperations host =
                 new LocalJoinLeaveOperations(settings, loop, timers, engine, metrics, links, files, crashes, records);
         ClusterNode node = new ClusterNode(host.components(), host, files, timers, crashes);

@@ -1,5 +1,6 @@
 package org.trestle.cluster.raft;
 
+import com.google.common.io.CountingOutputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -66,40 +67,19 @@ final class SnapshotBody extends InputStream {
      */
     static byte[] write(StateMachine.Image image, OutputStream to) throws IOException {
         CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());
-        CountingStream counted = new CountingStream(checked);
+        CountingOutputStream counted = new CountingOutputStream(checked);
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(counted, BUFFER_BYTES));
         image.write(out);
         out.flush();
-        if (counted.bytes > Integer.MAX_VALUE - (1 << 20)) {
-            throw new IOException("a state of " + (counted.bytes >> 20) + " MiB does not fit into a snapshot");
+        if (counted.getCount() > Integer.MAX_VALUE - (1 << 20)) {
+            throw new IOException("a state of " + (counted.getCount() >> 20) + " MiB does not fit into a snapshot");
         }
         return ByteBuffer.allocate(HEADER)
                 .putInt(MAGIC)
                 .putInt(FORMAT)
-                .putInt((int) counted.bytes)
+                .putInt((int) counted.getCount())
                 .putInt((int) checked.getChecksum().getValue())
                 .array();
-    }
-
-    private static final class CountingStream extends OutputStream {
-        private final OutputStream to;
-        private long bytes;
-
-        CountingStream(OutputStream to) {
-            this.to = to;
-        }
-
-        @Override
-        public void write(int value) throws IOException {
-            to.write(value);
-            bytes++;
-        }
-
-        @Override
-        public void write(byte[] from, int offset, int length) throws IOException {
-            to.write(from, offset, length);
-            bytes += length;
-        }
     }
 
     @Override

@@ -1,11 +1,10 @@
 package org.trestle.cluster.raft;
 
+import com.google.common.io.CountingInputStream;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
-import java.io.FilterInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -33,8 +32,8 @@ final class SnapshotFileVerifier {
     }
 
     static SnapshotFileVerifier of(Path file) throws LogException, IOException {
-        try (PositionTrackingStream at =
-                        new PositionTrackingStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
+        try (CountingInputStream at =
+                        new CountingInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
                 DataInputStream in = new DataInputStream(at)) {
             long size = Files.size(file);
             byte[] header = in.readNBytes(HEADER);
@@ -48,25 +47,25 @@ final class SnapshotFileVerifier {
             }
             try {
                 int content = in.readInt();
-                if (content < 0 || content > size - at.position) {
-                    throw damaged(file, HEADER, size - at.position + " of " + content + " bytes are there");
+                if (content < 0 || content > size - at.getCount()) {
+                    throw damaged(file, HEADER, size - at.getCount() + " of " + content + " bytes are there");
                 }
                 if (content > 0) {
-                    service(file, at, in, at.position + content);
+                    service(file, at, in, at.getCount() + content);
                 }
             } catch (EOFException failure) {
-                throw damaged(file, at.position, "it ends too early");
+                throw damaged(file, at.getCount(), "it ends too early");
             }
             return new SnapshotFileVerifier(index, true);
         }
     }
 
-    private static void service(Path file, PositionTrackingStream at, DataInputStream in, long end)
+    private static void service(Path file, CountingInputStream at, DataInputStream in, long end)
             throws LogException, IOException {
         int length = in.readInt();
-        if (length != end - at.position) {
+        if (length != end - at.getCount()) {
             throw damaged(
-                    file, at.position, "a part of " + length + " bytes where " + (end - at.position) + " are left");
+                    file, at.getCount(), "a part of " + length + " bytes where " + (end - at.getCount()) + " are left");
         }
         names(file, at, in);
         in.skipNBytes(in.readInt()); // Skip the configuration of the Atomix service.
@@ -78,10 +77,10 @@ final class SnapshotFileVerifier {
             string(in);
             in.skipNBytes(SESSION_LONGS * 8);
         }
-        long bodyOffset = at.position;
+        long bodyOffset = at.getCount();
         try {
             SnapshotBody body = SnapshotBody.of(in.readNBytes(SnapshotBody.HEADER), in);
-            if (body.left() != end - at.position) {
+            if (body.left() != end - at.getCount()) {
                 throw new IOException("the length is wrong");
             }
             body.transferTo(OutputStream.nullOutputStream());
@@ -90,10 +89,9 @@ final class SnapshotFileVerifier {
         }
     }
 
-    private static void names(Path file, PositionTrackingStream at, DataInputStream in)
-            throws LogException, IOException {
+    private static void names(Path file, CountingInputStream at, DataInputStream in) throws LogException, IOException {
         in.skipNBytes(8);
-        long position = at.position;
+        long position = at.getCount();
         if (!string(in).equals(AtomixStateMachineType.NAME) || !string(in).equals(AtomixStateMachineType.SERVICE)) {
             throw damaged(file, position, "it belongs to a different state machine");
         }
@@ -106,35 +104,5 @@ final class SnapshotFileVerifier {
     private static LogException damaged(Path file, long position, String detail) {
         return new LogException(
                 file + " is damaged at position " + position + ": " + detail + "." + LogVerifier.ADVICE);
-    }
-
-    /** An input stream that tracks its position. */
-    private static final class PositionTrackingStream extends FilterInputStream {
-        private long position;
-
-        PositionTrackingStream(InputStream in) {
-            super(in);
-        }
-
-        @Override
-        public int read() throws IOException {
-            int read = super.read();
-            position += read < 0 ? 0 : 1;
-            return read;
-        }
-
-        @Override
-        public int read(byte[] bytes, int offset, int length) throws IOException {
-            int read = super.read(bytes, offset, length);
-            position += Math.max(0, read);
-            return read;
-        }
-
-        @Override
-        public long skip(long bytes) throws IOException {
-            long skipped = super.skip(bytes);
-            position += skipped;
-            return skipped;
-        }
     }
 }

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
@@ -64,12 +63,9 @@ final class AccountImport {
         this.replacedPasswords = new ReplacedPasswordStore(tables);
         this.passwords = passwords;
         this.shouldContinue = shouldContinue;
-        AtomicInteger count = new AtomicInteger();
-        this.workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
-            Thread thread = new Thread(task, "trestle-import-" + count.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.workers = Executors.newFixedThreadPool(
+                Runtime.getRuntime().availableProcessors(),
+                Thread.ofPlatform().name("trestle-import-", 1).daemon().factory());
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.trestle.auth.ldap;
 
+import com.google.common.collect.Lists;
 import com.unboundid.asn1.ASN1OctetString;
 import com.unboundid.ldap.sdk.DN;
 import com.unboundid.ldap.sdk.Filter;
@@ -141,8 +142,7 @@ public final class LdapSession {
         }
         List<String> absent =
                 known.stream().filter(name -> !users.containsKey(name)).toList();
-        for (int start = 0; start < absent.size(); start += NAMES_PER_LOOKUP) {
-            List<String> names = absent.subList(start, Math.min(absent.size(), start + NAMES_PER_LOOKUP));
+        for (List<String> names : Lists.partition(absent, NAMES_PER_LOOKUP)) {
             Map<String, List<LdapUser>> found = find(names);
             names.stream().filter(found::containsKey).forEach(name -> users.put(name, found.get(name)));
         }

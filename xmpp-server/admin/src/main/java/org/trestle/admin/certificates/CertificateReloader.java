@@ -40,11 +40,8 @@ public final class CertificateReloader implements AutoCloseable {
     private Instant epoch;
 
     /** A dedicated thread, because a file may be on an unresponsive disk. */
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread newThread = new Thread(task, "certificates");
-        newThread.setDaemon(true);
-        return newThread;
-    });
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("certificates").daemon().factory());
 
     /**
      * Creates a reloader that calls {@code renew} to reload all certificates. The call runs on the thread of

@@ -89,7 +89,7 @@ final class SshEndpoint implements AutoCloseable {
                 LOGIN_TIMEOUT.toSeconds(),
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                SshService::daemon);
+                SshService.THREADS);
         server.setSubsystemFactories(List.of(sftp(with, transfers)));
         SshConnectionLimiter limiter = new SshConnectionLimiter(with.journal());
         server.addSessionListener(limiter);

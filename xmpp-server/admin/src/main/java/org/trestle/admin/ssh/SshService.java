@@ -9,9 +9,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +36,9 @@ import org.trestle.xmpp.stream.LoginListener;
  * is not loaded until then.
  */
 public final class SshService implements Subsystem {
+    static final ThreadFactory THREADS =
+            Thread.ofPlatform().name("ssh-", 1).daemon().factory();
+
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
     /**
      * The maximum number of threads, three per channel. A shell uses two threads while it runs a command. The third is
@@ -51,7 +54,7 @@ public final class SshService implements Subsystem {
     private final SshAccounts callers;
     private final ExecutorService threads = threads();
     /** Opens and closes the port, which may block. */
-    private final ExecutorService portExecutor = Executors.newSingleThreadExecutor(SshService::daemon);
+    private final ExecutorService portExecutor = Executors.newSingleThreadExecutor(THREADS);
 
     private @Nullable SshEndpoint endpoint;
     private final List<ListenerRegistration> changes = new ArrayList<>();
@@ -83,15 +86,7 @@ public final class SshService implements Subsystem {
 
     private static ExecutorService threads() {
         return new ThreadPoolExecutor(
-                0, MAX_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), SshService::daemon);
-    }
-
-    private static final AtomicInteger COUNT = new AtomicInteger();
-
-    static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "ssh-" + COUNT.incrementAndGet());
-        thread.setDaemon(true);
-        return thread;
+                0, MAX_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), THREADS);
     }
 
     @Override

@@ -24,11 +24,12 @@ public final class BoundedExecutors {
      */
     public static ExecutorService create(String name, int threads, int maxQueued) {
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(maxQueued), task -> {
-                    Thread thread = new Thread(task, name);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                threads,
+                threads,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(maxQueued),
+                Thread.ofPlatform().name(name).daemon().factory());
         executor.allowCoreThreadTimeOut(true);
         return executor;
     }

@@ -1,5 +1,6 @@
 package org.trestle.operations.backup;
 
+import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -93,10 +94,9 @@ final class ChunkedTableChange {
     /** Deletes the chunks left behind by interrupted changes. */
     private void clear() throws ConsoleException {
         List<Row> rows = tables.rows(STAGED);
-        for (int from = 0; from < rows.size(); from += MAX_CHUNK_OPS) {
+        for (List<Row> batch : Lists.partition(rows, MAX_CHUNK_OPS)) {
             Change.Builder change = Change.of();
-            rows.subList(from, Math.min(from + MAX_CHUNK_OPS, rows.size()))
-                    .forEach(row -> change.delete(STAGED, row.key()));
+            batch.forEach(row -> change.delete(STAGED, row.key()));
             Await.done(tables.commit(change.build()), Await.CHANGE_TIMEOUT);
         }
     }

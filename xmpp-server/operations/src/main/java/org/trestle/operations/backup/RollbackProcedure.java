@@ -1,5 +1,6 @@
 package org.trestle.operations.backup;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -267,10 +268,8 @@ final class RollbackProcedure {
             Await.done(accounts.del(account), Await.CHANGE_TIMEOUT);
             names.add(account);
         }
-        for (int from = 0; from < names.size(); from += NAMES_PER_CLEANUP) {
-            Await.done(
-                    deletedNames.prepare(names.subList(from, Math.min(names.size(), from + NAMES_PER_CLEANUP))),
-                    CLEANUP_TIMEOUT);
+        for (List<String> batch : Lists.partition(names, NAMES_PER_CLEANUP)) {
+            Await.done(deletedNames.prepare(batch), CLEANUP_TIMEOUT);
         }
     }
 

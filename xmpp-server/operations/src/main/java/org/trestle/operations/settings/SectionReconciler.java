@@ -1,5 +1,6 @@
 package org.trestle.operations.settings;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -414,8 +415,8 @@ final class SectionReconciler<T> {
                 ? comparison.missingItems(field)
                 : comparison.identities(field, comparison.surplusItems(field, true));
         List<Map<String, List<String>>> calls = new ArrayList<>();
-        for (int from = 0; from < items.size(); from += template.maxItems()) {
-            arguments.put(field, items.subList(from, Math.min(items.size(), from + template.maxItems())));
+        for (List<String> batch : Lists.partition(items, template.maxItems())) {
+            arguments.put(field, batch);
             calls.add(Map.copyOf(arguments));
         }
         return calls;

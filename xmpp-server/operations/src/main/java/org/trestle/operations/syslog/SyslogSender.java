@@ -41,8 +41,7 @@ final class SyslogSender implements LogOutputs.Output, AutoCloseable {
 
     SyslogSender(Server server) {
         this.server = server;
-        thread = new Thread(this::run, "syslog " + server);
-        thread.setDaemon(true);
+        thread = Thread.ofPlatform().name("syslog " + server).daemon().unstarted(this::run);
         LogOutputs.register(this);
         thread.start();
     }

@@ -1,5 +1,6 @@
 package org.trestle.runtime.console;
 
+import com.google.common.collect.Lists;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,12 +38,11 @@ public final class Await {
 
     /** Makes a change for each item, several at a time, and waits for all of them. */
     public static <T> void each(List<T> items, Function<T, CompletionStage<?>> change) throws ConsoleException {
-        for (int start = 0; start < items.size(); start += MAX_CONCURRENT_CHANGES) {
+        for (List<T> batch : Lists.partition(items, MAX_CONCURRENT_CHANGES)) {
             done(
-                    CompletableFuture.allOf(
-                            items.subList(start, Math.min(items.size(), start + MAX_CONCURRENT_CHANGES)).stream()
-                                    .map(item -> change.apply(item).toCompletableFuture())
-                                    .toArray(CompletableFuture<?>[]::new)),
+                    CompletableFuture.allOf(batch.stream()
+                            .map(item -> change.apply(item).toCompletableFuture())
+                            .toArray(CompletableFuture<?>[]::new)),
                     CHANGE_TIMEOUT);
         }
     }

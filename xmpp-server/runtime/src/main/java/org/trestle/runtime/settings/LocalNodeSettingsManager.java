@@ -28,11 +28,8 @@ public final class LocalNodeSettingsManager implements AutoCloseable {
 
     private final Path data;
     private final Consumer<String> onUnusedDirectory;
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-        Thread newThread = new Thread(task, "node");
-        newThread.setDaemon(true);
-        return newThread;
-    });
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("node").daemon().factory());
     private final MeterRegistry registry;
     private final Map<String, BackgroundTaskHealth> monitors = new ConcurrentHashMap<>();
     private volatile LocalNodeSettings state;

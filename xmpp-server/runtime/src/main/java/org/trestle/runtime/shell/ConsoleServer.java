@@ -20,7 +20,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,13 +69,13 @@ public final class ConsoleServer implements AutoCloseable {
         this.limit = limit;
         this.listener = listener;
         this.permits = new Semaphore(limit);
-        AtomicInteger count = new AtomicInteger();
         this.executor = new ThreadPoolExecutor(
-                0, limit + REFUSAL_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                    Thread thread = new Thread(task, "console-" + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                0,
+                limit + REFUSAL_THREADS,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                Thread.ofPlatform().name("console-", 1).daemon().factory());
     }
 
     /**
@@ -97,9 +96,7 @@ public final class ConsoleServer implements AutoCloseable {
             listener.bind(UnixDomainSocketAddress.of(socket));
             Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
             ConsoleServer server = new ConsoleServer(socket, console, limit, listener);
-            Thread acceptor = new Thread(server::accept, "console");
-            acceptor.setDaemon(true);
-            acceptor.start();
+            Thread.ofPlatform().name("console").daemon().start(server::accept);
             return server;
         } catch (IOException unusable) {
             throw new ConsoleException(

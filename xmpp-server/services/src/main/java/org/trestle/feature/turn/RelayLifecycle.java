@@ -35,11 +35,8 @@ final class RelayLifecycle {
     /** Held while the relay is being changed. It is never acquired on an event loop. */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final ExecutorService later = Executors.newSingleThreadExecutor(task -> {
-        Thread thread = new Thread(task, "turn-changes");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService later = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("turn-changes").daemon().factory());
     private volatile LocalTurnSettings state;
     private volatile @Nullable EmbeddedTurnRelay relay;
     private volatile @Nullable String failure;

@@ -41,11 +41,8 @@ public final class RelayTlsHostnameFinder implements AutoCloseable {
     private final Supplier<Set<String>> floating;
     private final Resolver resolver;
     private final Timers timers;
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-        Thread newThread = new Thread(task, "turn-name");
-        newThread.setDaemon(true);
-        return newThread;
-    });
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("turn-name").daemon().factory());
     private volatile String found = "";
     private volatile Set<String> lastFloating = Set.of();
 

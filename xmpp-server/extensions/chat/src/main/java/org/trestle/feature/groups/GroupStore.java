@@ -1,5 +1,6 @@
 package org.trestle.feature.groups;
 
+import com.google.common.collect.Lists;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.text.Normalizer;
@@ -195,8 +196,7 @@ public final class GroupStore {
     /** Ends all stored memberships of these accounts, including those that are not in force. */
     public CompletionStage<?> removeFromAllGroups(List<String> accounts) {
         CompletionStage<?> steps = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < accounts.size(); from += MAX_MEMBERS_PER_CHANGE) {
-            List<String> batch = accounts.subList(from, Math.min(accounts.size(), from + MAX_MEMBERS_PER_CHANGE));
+        for (List<String> batch : Lists.partition(accounts, MAX_MEMBERS_PER_CHANGE)) {
             steps = steps.thenCompose(done -> update(() -> planRemoval(batch)));
         }
         return steps;

@@ -1,5 +1,6 @@
 package org.trestle.feature.spam;
 
+import com.google.common.collect.Lists;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -166,8 +167,7 @@ public final class SpamCommands {
         if (matching.isEmpty()) {
             throw missing(request);
         }
-        for (int from = 0; from < matching.size(); from += MAX_DELETES_PER_CHANGE) {
-            List<SpamReport> batch = matching.subList(from, Math.min(matching.size(), from + MAX_DELETES_PER_CHANGE));
+        for (List<SpamReport> batch : Lists.partition(matching, MAX_DELETES_PER_CHANGE)) {
             Await.appliedEverywhere(cluster, cluster.tables().commit(SpamReportStore.remove(batch)));
         }
         return Confirmation.of(Plurals.count(matching.size(), "report was deleted", "reports were deleted"));

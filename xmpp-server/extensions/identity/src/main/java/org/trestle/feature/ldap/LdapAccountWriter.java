@@ -1,5 +1,6 @@
 package org.trestle.feature.ldap;
 
+import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,8 +46,7 @@ final class LdapAccountWriter {
      * synchronization handles that account again.
      */
     void update(List<SyncPlan.Update> updates) throws ConsoleException {
-        for (int start = 0; start < updates.size(); start += UPDATES_PER_CHANGE) {
-            List<SyncPlan.Update> batch = updates.subList(start, Math.min(updates.size(), start + UPDATES_PER_CHANGE));
+        for (List<SyncPlan.Update> batch : Lists.partition(updates, UPDATES_PER_CHANGE)) {
             Change.Builder change = Change.of();
             batch.forEach(update ->
                     links.write(change, update.account(), update.link(), update.suspended(), update.passwordEnded()));
@@ -69,9 +69,7 @@ final class LdapAccountWriter {
     /** Creates an account for each of these LDAP users, and links it to the user's directory entry. */
     void create(List<LdapUser> users) throws ConsoleException {
         AccountImportExport transfer = accounts.transfer();
-        for (int start = 0; start < users.size(); start += AccountImportExport.MAX_BATCH_ACCOUNTS) {
-            List<LdapUser> batch =
-                    users.subList(start, Math.min(users.size(), start + AccountImportExport.MAX_BATCH_ACCOUNTS));
+        for (List<LdapUser> batch : Lists.partition(users, AccountImportExport.MAX_BATCH_ACCOUNTS)) {
             List<AccountImportExport.Entry> entries = batch.stream()
                     .map(user -> new AccountImportExport.Entry(jid(user), null, List.of()))
                     .toList();

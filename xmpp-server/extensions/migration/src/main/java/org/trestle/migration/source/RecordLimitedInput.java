@@ -1,14 +1,14 @@
 package org.trestle.migration.source;
 
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import org.apache.commons.io.input.ProxyInputStream;
 
 /**
  * Limits how much a library's parser may read for one record. Such a parser holds a whole token in memory before it
  * returns it, so a check of the result would come too late.
  */
-public final class RecordLimitedInput extends FilterInputStream {
+public final class RecordLimitedInput extends ProxyInputStream {
     /** A parser reads ahead by less than this. */
     private static final int READ_AHEAD_BYTES = 64 << 10;
 
@@ -30,21 +30,8 @@ public final class RecordLimitedInput extends FilterInputStream {
     }
 
     @Override
-    public int read() throws IOException {
-        int value = in.read();
-        count(value < 0 ? 0 : 1);
-        return value;
-    }
-
-    @Override
-    public int read(byte[] buffer, int offset, int length) throws IOException {
-        int count = in.read(buffer, offset, length);
-        count(Math.max(0, count));
-        return count;
-    }
-
-    private void count(int bytes) throws IOException {
-        recordBytes += bytes;
+    protected void afterRead(int bytes) throws IOException {
+        recordBytes += Math.max(0, bytes);
         if (isExceeded()) {
             throw new IOException("a record is too large");
         }

@@ -63,11 +63,8 @@ public final class AcmeRenewer implements AcmeAdminOperations, AutoCloseable {
     private final RenewalSchedule schedule;
     private final OrderPlanner planner;
     private final AtomicBoolean renewalRequested = new AtomicBoolean();
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread newThread = new Thread(task, "acme");
-        newThread.setDaemon(true);
-        return newThread;
-    });
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("acme").daemon().factory());
     private @Nullable ListenerRegistration issued;
 
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */

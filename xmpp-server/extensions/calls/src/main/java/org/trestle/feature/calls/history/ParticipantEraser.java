@@ -1,5 +1,6 @@
 package org.trestle.feature.calls.history;
 
+import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -44,10 +45,9 @@ record ParticipantEraser(Cluster cluster, Store store, Predicate<CallEvent.Parti
         }
         for (ArchiveIdentifier archive : ARCHIVES) {
             List<String> ids = find(archive);
-            for (int from = 0; from < ids.size(); from += RECORDS_PER_WRITE) {
+            for (List<String> batch : Lists.partition(ids, RECORDS_PER_WRITE)) {
                 StoreWrite write = store.write();
-                ids.subList(from, Math.min(ids.size(), from + RECORDS_PER_WRITE))
-                        .forEach(id -> write.remove(archive, id));
+                batch.forEach(id -> write.remove(archive, id));
                 if (!Await.appliedEverywhere(cluster, write.commit()).applied()) {
                     throw new ConsoleException(
                             ErrorCategory.BUSY,

@@ -1,5 +1,6 @@
 package org.trestle.feature.upload.catalog;
 
+import com.google.common.collect.Lists;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -154,10 +155,9 @@ public final class UploadStore implements AutoCloseable {
 
     private CompletionStage<Void> delete(List<UploadRecord> uploads, boolean ifUnchanged) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < uploads.size(); from += DELETE_BATCH_ROWS) {
+        for (List<UploadRecord> batch : Lists.partition(uploads, DELETE_BATCH_ROWS)) {
             Change.Builder change = Change.of();
-            uploads.subList(from, Math.min(uploads.size(), from + DELETE_BATCH_ROWS))
-                    .forEach(upload -> change.delete(TABLE, upload.key(), ifUnchanged ? upload.version() : Change.ANY));
+            batch.forEach(upload -> change.delete(TABLE, upload.key(), ifUnchanged ? upload.version() : Change.ANY));
             done = done.thenCompose(previous -> tables.commit(change.build())).thenAccept(outcome -> {});
         }
         return done;

@@ -1,5 +1,6 @@
 package org.trestle.feature.federation.link;
 
+import com.google.common.collect.Lists;
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -86,12 +87,10 @@ final class QueueReplicator {
 
     private void sendPresences(NodeId node, FullJid sender) {
         List<Jid> recipients = queue.presences().recipientsOf(sender);
-        for (int i = 0; i < recipients.size(); i += RECIPIENTS_PER_FRAME) {
+        for (List<Jid> batch : Lists.partition(recipients, RECIPIENTS_PER_FRAME)) {
             ByteBuf frame = FederationFrameType.PRESENCE.about(key);
             StanzaCodec.text(frame, sender.toString());
-            recipients
-                    .subList(i, Math.min(recipients.size(), i + RECIPIENTS_PER_FRAME))
-                    .forEach(to -> StanzaCodec.text(frame, to.toString()));
+            batch.forEach(to -> StanzaCodec.text(frame, to.toString()));
             send(node, frame);
         }
     }
