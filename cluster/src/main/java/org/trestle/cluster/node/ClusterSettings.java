@@ -50,18 +50,6 @@ public record ClusterSettings(
         tuning = tuning.forLease(lease);
     }
 
-    /** Creates settings that allow only the tables of {@link TableCatalog#CORE}. */
-    public ClusterSettings(
-            Path data,
-            String name,
-            InetSocketAddress bind,
-            NodeAddress cluster,
-            NodeAddress client,
-            LogTuning tuning,
-            Duration lease) {
-        this(data, name, bind, cluster, client, tuning, lease, TableCatalog.CORE, Placement.NONE, null);
-    }
-
     public ClusterSettings withTables(TableCatalog catalog) {
         return new ClusterSettings(data, name, bind, cluster, client, tuning, lease, catalog, placement, peers);
     }

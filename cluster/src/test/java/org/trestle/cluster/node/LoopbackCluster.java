@@ -28,7 +28,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.CommittedStoreWriteSink;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.clock.ClockFile;
 import org.trestle.cluster.clock.ClusterClock;
 import org.trestle.cluster.log.LogTuning;
@@ -109,7 +111,10 @@ final class LoopbackCluster implements AutoCloseable {
                         new NodeAddress(host, PORT),
                         new NodeAddress(host, 5222),
                         LogTuning.LAN,
-                        lease)
+                        lease,
+                        TableCatalog.CORE,
+                        Placement.NONE,
+                        null)
                 .withTables(TestTables.CATALOG);
     }
 

@@ -16,6 +16,8 @@ import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TableCatalog;
 
 /** No node is ever listed twice after it loses its disk, moves, or returns after its removal. */
 @Tag("slow")
@@ -68,7 +70,10 @@ final class ReplacementIT {
                 LoopbackCluster.address(3),
                 place.client(),
                 place.tuning(),
-                place.lease());
+                place.lease(),
+                TableCatalog.CORE,
+                Placement.NONE,
+                null);
         ClusterNode impostor = nodes.open(false3);
         NodeId before = impostor.self();
         Exception refusal;
@@ -95,7 +100,10 @@ final class ReplacementIT {
                 new NodeAddress(host, LoopbackCluster.PORT),
                 new NodeAddress(host, 5222),
                 old.tuning(),
-                old.lease()));
+                old.lease(),
+                TableCatalog.CORE,
+                Placement.NONE,
+                null));
         assertEquals(id, three.self());
         nodes.agree(one, two, three);
         Peer moved = one.status().peers().stream()

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.node.ClusterSettings;
@@ -108,20 +109,19 @@ public record ClusterConfig(
         LogTuning tuning = new LogTuning(election, heartbeat, request, submit, LogTuning.LAN.pending());
         try {
             return new ClusterSettings(
-                            node.data(),
-                            node.node().name(),
-                            new InetSocketAddress(
-                                    node.listen().address(), node.listen().cluster()),
-                            node.node().cluster(),
-                            node.node().client(),
-                            tuning,
-                            lease)
-                    .withPlacement(placement)
-                    .withPeers(
-                            secret == null
-                                    ? null
-                                    : new ConfiguredPeers(
-                                            peers, secret, node.node().address().isAutomatic(), allowsNew));
+                    node.data(),
+                    node.node().name(),
+                    new InetSocketAddress(node.listen().address(), node.listen().cluster()),
+                    node.node().cluster(),
+                    node.node().client(),
+                    tuning,
+                    lease,
+                    TableCatalog.CORE,
+                    placement,
+                    secret == null
+                            ? null
+                            : new ConfiguredPeers(
+                                    peers, secret, node.node().address().isAutomatic(), allowsNew));
         } catch (IllegalArgumentException failure) {
             throw new ConsoleException(failure.getMessage() + " (trestle.node.name)", failure);
         }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.ChainTrustManager;
 import org.trestle.feature.reachability.OutsideCheck.Subject;
 import org.trestle.net.SubjectAltNames;
+import org.trestle.runtime.pki.CertificateChain;
 
 /** Judges a server's certificate as a browser or an XMPP client does. Thread-safe. */
 public final class ServerCertificateTrustCheck {
@@ -24,10 +25,6 @@ public final class ServerCertificateTrustCheck {
         this.privateRoots = List.copyOf(privateRoots);
     }
 
-    public static boolean isSelfSigned(X509Certificate certificate) {
-        return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
-    }
-
     /**
      * Checks whether a client that expects the DNS name {@code name} would accept this certificate chain. {@code host}
      * and {@code port} identify the server that presented it.
@@ -37,7 +34,7 @@ public final class ServerCertificateTrustCheck {
         String subject = "the certificate of " + host + " port " + port;
         List<String> objections = new ArrayList<>();
         boolean isTrusted = isTrusted(chain);
-        if (!isTrusted && isSelfSigned(leaf)) {
+        if (!isTrusted && CertificateChain.isRoot(leaf)) {
             objections.add("is self-signed");
         }
         if (!SubjectAltNames.covers(leaf, name)) {

@@ -24,6 +24,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.Subsystem;
+import org.trestle.runtime.pki.CertificateChain;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -69,7 +70,7 @@ public final class PublicHostnameChecks implements Subsystem {
                 .toList();
         List<DiagnosticFinding> found = new ArrayList<>();
         X509Certificate own = parts.certificate().get().get(0);
-        if (ServerCertificateTrustCheck.isSelfSigned(own)) {
+        if (CertificateChain.isRoot(own)) {
             found.add(new DiagnosticFinding(
                     Layer.TRUST,
                     Set.of(),

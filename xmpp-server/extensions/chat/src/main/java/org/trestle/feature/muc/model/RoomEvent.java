@@ -101,7 +101,7 @@ public sealed interface RoomEvent {
             out.writeUTF(notification.id);
             out.writeUTF(notification.lang);
             out.writeLong(notification.at);
-            bytes(out, notification.content);
+            VersionedEncoding.bytes(out, notification.content);
         } else if (event instanceof Joined joined) {
             out.writeByte(1);
             out.writeUTF(joined.session);
@@ -117,13 +117,13 @@ public sealed interface RoomEvent {
             out.writeUTF(left.who.keySuffix());
             // Store the departing occupant's presence only for a kick (status code 307). Listeners need the presence
             // only in that case, to read the occupant's display name.
-            bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
+            VersionedEncoding.bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
             out.writeBoolean(left.nicknameRetained);
             out.writeUTF(left.affiliation.value());
             codes(out, left.codes);
             reason(out, left.reason);
             out.writeUTF(left.newNick);
-            bytes(out, left.content);
+            VersionedEncoding.bytes(out, left.content);
             out.writeUTF(left.extraXml);
         } else if (event instanceof Reconfigured reconfigured) {
             out.writeByte(4);
@@ -141,13 +141,13 @@ public sealed interface RoomEvent {
                 String id = in.readUTF();
                 String lang = in.readUTF();
                 long at = in.readLong();
-                yield new GroupMessage(nick, session, occupant, id, lang, bytes(in), at);
+                yield new GroupMessage(nick, session, occupant, id, lang, VersionedEncoding.bytes(in), at);
             }
             case 1 -> new Joined(in.readUTF(), codes(in), HistoryRequest.read(in));
             case 2 -> new PresenceChanged(in.readUTF(), codes(in), reason(in));
             case 3 -> {
                 String place = in.readUTF();
-                Occupant who = Occupant.decode(place, new Row("", "", bytes(in), 0));
+                Occupant who = Occupant.decode(place, new Row("", "", VersionedEncoding.bytes(in), 0));
                 boolean nicknameRetained = in.readBoolean();
                 @Nullable Affiliation affiliation = Affiliation.of(in.readUTF());
                 yield new Left(
@@ -157,21 +157,12 @@ public sealed interface RoomEvent {
                         codes(in),
                         reason(in),
                         in.readUTF(),
-                        bytes(in),
+                        VersionedEncoding.bytes(in),
                         in.readUTF());
             }
             case 4 -> new Reconfigured(codes(in));
             default -> throw new IOException("unknown room event type " + kind);
         };
-    }
-
-    private static void bytes(DataOutputStream out, byte[] bytes) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
-    }
-
-    private static byte[] bytes(DataInputStream in) throws IOException {
-        return in.readNBytes(in.readInt());
     }
 
     private static void codes(DataOutputStream out, List<Integer> codes) throws IOException {
