@@ -130,7 +130,9 @@ final class FailoverDemo {
         plain.stopSending();
         writes.stop();
         pause(1500);
-        await(() -> all(traffic, users).allMatch(exchange -> exchange.lost() == 0));
+        boolean delivered = new DeliveryWait(FailoverDemo::pause, System.out)
+                .untilNone(() ->
+                        all(traffic, users).mapToLong(NumberedStanzaFlow::lost).sum() + plain.undelivered());
         String names =
                 victims.stream().map(each -> String.valueOf(each.getFileName())).collect(Collectors.joining(" and "));
         String role = isLeader ? "the leader of term " + before.term() : "a follower; the leader is " + before.node();
@@ -150,7 +152,10 @@ final class FailoverDemo {
         }
         boolean exactlyOnce = Stream.of(traffic.exchanges(), users.direct(), users.inRoom())
                 .allMatch(kind -> NumberedStanzaFlow.sum(kind).isExactlyOnce());
-        if (!exactlyOnce) {
+        if (!delivered) {
+            System.out.println("FAILURE: some stanzas are not yet delivered, and none has arrived for "
+                    + DeliveryWait.PATIENCE.toSeconds() + " s; check the nodes' logs, and the load of this host");
+        } else if (!exactlyOnce) {
             System.out.println("FAILURE: not every stanza was delivered exactly once and in order");
         }
         if (!consistent) {
@@ -162,7 +167,7 @@ final class FailoverDemo {
 
     /** Prints what the components behind the connector have noticed. Returns whether that was only a pause. */
     private static boolean print(PlainComponentTraffic plain) {
-        boolean delivered = await(plain.delivery()::getAsBoolean);
+        boolean delivered = plain.delivery().getAsBoolean();
         List<String> problems = plain.problems();
         String subject = "plain XEP-0114 components behind a connector: ";
         if (!delivered || !problems.isEmpty()) {
@@ -229,7 +234,7 @@ final class FailoverDemo {
                 "room messages: " + NumberedStanzaFlow.sum(users.inRoom()).describe());
         all(traffic, users)
                 .filter(exchange -> exchange.lost() > 0)
-                .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
+                .forEach(exchange -> System.out.println("  not yet delivered from " + exchange.lostNumbers()));
         all(traffic, users)
                 .filter(exchange -> exchange.outOfOrder() > 0)
                 .forEach(exchange -> System.out.println("  reordered or duplicated from " + exchange.lastDisorder()));

@@ -115,6 +115,11 @@ public final class MixedStanzaFlow {
         return locked(() -> received >= count && answered > count - Kind.values().length);
     }
 
+    /** Returns the number of stanzas and results that have not arrived yet. */
+    long undelivered() {
+        return locked(() -> sent - received + (sent - answered) / Kind.values().length);
+    }
+
     public List<String> problems() {
         return locked(() -> List.copyOf(problems));
     }

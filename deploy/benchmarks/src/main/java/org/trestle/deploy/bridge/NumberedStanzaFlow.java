@@ -179,8 +179,9 @@ public final class NumberedStanzaFlow {
         }
 
         String describe() {
-            return "sent " + sent + ", delivered " + delivered + ", bounced " + returned + ", lost " + lost
-                    + ", reordered or duplicated " + outOfOrder;
+            return "sent " + sent + ", delivered " + delivered + ", bounced " + returned
+                    + (lost == 0 ? ", lost " : ", not yet delivered ") + lost + ", reordered or duplicated "
+                    + outOfOrder;
         }
     }
 

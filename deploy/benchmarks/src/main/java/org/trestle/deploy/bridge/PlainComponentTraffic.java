@@ -69,6 +69,11 @@ public final class PlainComponentTraffic implements AutoCloseable {
                 || (first.outgoing.hasDelivered(fromFirst) && second.outgoing.hasDelivered(fromSecond));
     }
 
+    /** Returns the number of stanzas that can still arrive. After a problem, the count no longer matters, and is 0. */
+    long undelivered() {
+        return problems().isEmpty() ? first.outgoing.undelivered() + second.outgoing.undelivered() : 0;
+    }
+
     /** Returns the stanzas that were skipped, repeated, reordered or returned, and the connections that were lost. */
     public List<String> problems() {
         return Stream.of(first, second)
