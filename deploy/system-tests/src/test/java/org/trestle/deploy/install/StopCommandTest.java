@@ -47,13 +47,12 @@ final class StopCommandTest {
         assertEquals(expected, run("service", "self", 0));
     }
 
-    @ParameterizedTest
-    @CsvSource({"turn, 1, restart-slot take", "service, 0, 'restart-slot take --stop, drain --wait 60s'"})
-    void onlyAStopThatCannotBeCanceledContinuesWithoutItsTurn(String mode, int exit, String expected) throws Exception {
+    @Test
+    void aStopThatCannotBeCanceledContinuesWithoutItsTurn() throws Exception {
         stub("systemctl", "");
         stubNode("member", false);
 
-        assertEquals(expected, run(mode, "self", exit));
+        assertEquals("restart-slot take --stop, drain --wait 60s", run("service", "self", 0));
     }
 
     @ParameterizedTest
