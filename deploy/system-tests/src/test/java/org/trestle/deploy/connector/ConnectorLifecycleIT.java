@@ -1,8 +1,8 @@
 package org.trestle.deploy.connector;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -20,6 +20,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jivesoftware.smackx.ping.PingManager;
 import org.junit.jupiter.api.AfterEach;
@@ -129,7 +130,7 @@ final class ConnectorLifecycleIT {
                 () -> !cluster.node(3).listens());
         String stanza = "<message to='" + domain("a") + "'><body>" + "x".repeat(8192) + "</body></message>";
         AtomicLong written = new AtomicLong();
-        CompletableFuture<Boolean> wroteAll = CompletableFuture.supplyAsync(() -> {
+        CompletableFuture<Boolean> writer = CompletableFuture.supplyAsync(() -> {
             try {
                 while (written.addAndGet(stanza.length()) < FLOOD_BYTES) {
                     component.stream.send(stanza);
@@ -139,11 +140,16 @@ final class ConnectorLifecycleIT {
                 return false;
             }
         });
+        long patienceNanos = killedNanos + TimeUnit.SECONDS.toNanos(GIVE_UP_SECONDS - 2) - System.nanoTime();
+        assertThrows(TimeoutException.class, () -> writer.get(patienceNanos, TimeUnit.NANOSECONDS));
+        long blockedAfterBytes = written.get();
+
+        // When the connector gives up, it reads on in order to return the stanzas.
         String reason = component.lost.get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertEquals("stream error: remote-connection-failed", reason, connector::log);
         assertTrue(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - killedNanos) >= GIVE_UP_SECONDS - 1);
-        assertFalse(wroteAll.get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-        System.out.println("connector: without a quorum, writes blocked after " + (written.get() >> 10)
+        writer.get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        System.out.println("connector: without a quorum, writes blocked after " + (blockedAfterBytes >> 10)
                 + " KiB; the peak memory is " + connector.peakMemoryMib() + " MiB");
     }
 
