@@ -44,6 +44,12 @@ public interface ClusterSessionDirectory {
 
         default void attached(ComponentConnectionEntry attachment) {}
 
+        /**
+         * Precedes {@link #detached} while the directory still lists the connection, so that other threads never find the connection
+         * missing before the listener has prepared for that. It is not called for the changes in a snapshot.
+         */
+        default void detaching(ComponentConnectionEntry attachment, Cause cause) {}
+
         default void detached(ComponentConnectionEntry attachment, Cause cause) {}
 
         /**

@@ -218,8 +218,8 @@ final class SessionDirectoryState {
         if (removed == null) {
             return StateMachineResult.of(Status.NOTHING, index);
         }
-        drop(removed);
         Cause cause = detach.isInterrupted() ? Cause.INTERRUPTED : Cause.CLOSED;
+        drop(removed, cause);
         listeners.notifyEach(listener -> listener.detached(removed, cause));
         return StateMachineResult.of(Status.APPLIED, index);
     }
@@ -254,7 +254,7 @@ final class SessionDirectoryState {
                 .sorted(ATTACHED_LAST.reversed())
                 .toList();
         bindings.forEach(this::drop);
-        attachments.forEach(this::drop);
+        attachments.forEach(attachment -> drop(attachment, Cause.NODE_LOST));
         return () -> {
             listeners.notifyEach(listener -> listener.nodeLost(node));
             for (int i = 0; i < waiting.size(); i++) {
@@ -361,7 +361,8 @@ final class SessionDirectoryState {
         size.decrementAndGet();
     }
 
-    private void drop(ComponentConnectionEntry removed) {
+    private void drop(ComponentConnectionEntry removed, Cause cause) {
+        listeners.notifyEach(listener -> listener.detaching(removed, cause));
         budget.addSessions(-StateHeapEstimator.of(removed));
         List<ComponentConnectionEntry> rest = attachments(removed.domain()).stream()
                 .filter(attachment -> attachment.index() != removed.index())

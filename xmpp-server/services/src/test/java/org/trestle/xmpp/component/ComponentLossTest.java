@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
@@ -10,6 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.ClusterSessionDirectory;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
@@ -221,6 +224,24 @@ final class ComponentLossTest {
         standby.expectNothing();
         alice.expectNothing();
         here.expectNothing();
+    }
+
+    /** The directory reports the lost node after it has removed the connection, and before it reports that removal. */
+    @Test
+    void aStanzaThatIsRoutedDuringTheRemovalOfTheLastConnectionWaits() throws Exception {
+        cluster.node(0).component("cb1");
+        cluster.node(2).directory().listen(new ClusterSessionDirectory.Listener() {
+            @Override
+            public void nodeLost(NodeId node) {
+                write(alice, 1, 1);
+                assertDoesNotThrow(cluster::settle);
+            }
+        });
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+
+        alice.expectNothing();
+        expect(cluster.node(1).component("cb1"), 1, 1);
     }
 
     @Test

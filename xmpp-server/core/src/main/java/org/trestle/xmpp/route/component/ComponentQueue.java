@@ -337,6 +337,9 @@ final class ComponentQueue {
             hasAwaitedReconnect |= services.connections.isReconnecting(domain);
             return false;
         }
+        if (!services.pools.isPool(domain) && !connections.containsAll(services.connections.of(domain))) {
+            return false; // The component has returned since the list was read, and its connection advances the queue.
+        }
         if (hasAwaitedReconnect) {
             services.connections.recordBounced(domain);
         }

@@ -50,7 +50,8 @@ record PresenceSenders(
             return node.handover().isValid(from.jid(), from.session());
         }
         if (!isAccount(from.jid())) {
-            return isConnectedOrLeased(domain) || awaited.isInGracePeriod(domain);
+            // A component that returns between the first two reads has left its grace period.
+            return isConnectedOrLeased(domain) || awaited.isInGracePeriod(domain) || isConnectedOrLeased(domain);
         }
         return !(from.jid() instanceof FullJid) || sessionOf(from) != null;
     }
@@ -63,7 +64,10 @@ record PresenceSenders(
     }
 
     boolean isConnectedOrLeased(String domain) {
-        return node.cluster().directory().active(domain) != null
-                || node.delivery().leases().hasLease(domain, lease -> lease.holder() != null);
+        return node.cluster().directory().active(domain) != null || isLeased(domain);
+    }
+
+    boolean isLeased(String domain) {
+        return node.delivery().leases().hasLease(domain, lease -> lease.holder() != null);
     }
 }

@@ -75,21 +75,35 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
         components.shareWith(connection);
     }
 
+    /** Event loops read the directory without a lock, and must find either the last connection or its grace period. */
+    @Override
+    public void detaching(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
+        String domain = connection.domain();
+        boolean isLast =
+                senders.node().cluster().directory().attachments(domain).size() == 1;
+        if (isLast && !senders.isLeased(domain) && getsGracePeriod(connection, cause)) {
+            senders.awaited().beginGracePeriod(domain, connection);
+        }
+    }
+
     @Override
     public void detached(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
         components.onDetached(connection, cause);
         String domain = connection.domain();
-        ConnectorLeases leases = senders.node().delivery().leases();
-        String session = ConnectorSessions.sessionOf(domain, connection.connection());
-        boolean hasLostLease = leases.of(domain, session).wasHeldBy(session);
         if (senders.isConnectedOrLeased(domain)) {
             return;
         }
-        if (!hasLostLease && isEndedByCluster(connection, cause)) {
+        if (getsGracePeriod(connection, cause)) {
             senders.awaited().beginGracePeriod(domain, connection);
         } else {
             onComponentEnded(domain);
         }
+    }
+
+    private boolean getsGracePeriod(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
+        String session = ConnectorSessions.sessionOf(connection.domain(), connection.connection());
+        ConnectorLeases leases = senders.node().delivery().leases();
+        return !leases.of(connection.domain(), session).wasHeldBy(session) && isEndedByCluster(connection, cause);
     }
 
     /** Until all nodes are upgraded, the log does not say who has closed a connection, and a drain is the best evidence. */
