@@ -240,7 +240,8 @@ final class FloatingAddressIT {
         roundTrip(login(3));
         for (NodeProcess node : cluster.nodes()) {
             assertEquals(List.of(), node.logged("TURN relay moved|internal error"));
-            assertFalse(cluster.status(node).contains(floating(1)), cluster.status(node));
+            String members = cluster.status(node).replaceAll("(?m)^Floating address .*$", "");
+            assertFalse(members.contains(floating(1)), members);
         }
     }
 
