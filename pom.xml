@@ -72,7 +72,7 @@
     <jaxb.version>2.3.9</jaxb.version>
     <libidn.version>1.15</libidn.version>
     <whack.version>3.1.0</whack.version>
-    <keycloak.version>26.8.4</keycloak.version>
+    <keycloak.version>26.7.3</keycloak.version>
     <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
     <nimbus.version>11.39.1</nimbus.version>
