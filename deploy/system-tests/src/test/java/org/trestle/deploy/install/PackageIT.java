@@ -421,17 +421,18 @@ final class PackageIT {
         runInside("dpkg", "-i", "/released.deb");
         Process released = start();
         runInside("xmpp", "domain", "example.com");
+        runInside("xmpp", "callbridge", "add", "cb1");
 
         String refusal = runInside("sh", "-c", "! apt-get install /plain.deb 2>&1");
         assertTrue(refusal.contains("openjdk-25-jre-headless"), refusal);
         assertTrue(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
-        assertTrue(runInside("xmpp", "status").contains("example.com"));
+        assertTrue(runInside("xmpp", "callbridge", "list").contains("cb1"));
 
         stop(released);
         runInside("dpkg", "-i", "/complete.deb");
         Process upgraded = start();
         assertFalse(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
-        assertTrue(runInside("xmpp", "status").contains("example.com"));
+        assertTrue(runInside("xmpp", "callbridge", "list").contains("cb1"));
         stop(upgraded);
     }
 
