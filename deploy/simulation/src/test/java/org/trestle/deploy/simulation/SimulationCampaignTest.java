@@ -103,6 +103,7 @@ class SimulationCampaignTest {
     private static long firstSeedOf(Defect defect) {
         return switch (defect) {
             case NO_COMMIT_FENCE -> 4788;
+            case NO_LOG_COUNT -> 10547;
             case NO_REFUSAL_WAIT -> 479;
             case FILTER_MOVES_NEWEST_BLOCK -> 643;
             case BROKEN_LINK_DROPS_STANDBY -> 1099;
