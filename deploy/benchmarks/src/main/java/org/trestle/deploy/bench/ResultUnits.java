@@ -17,6 +17,7 @@ public final class ResultUnits {
     public static final String FIRST_MINUTE = "first minute after a start, CPU per message relative to the steady cost";
     public static final String SECOND_MINUTE =
             "second minute after a start, CPU per message relative to the steady cost";
+    public static final String LIGHT_MEMORY = "300 messages/s, resident memory in MiB";
     public static final String GROWTH = "ten times the size, CPU per message relative to the steady cost";
     public static final String WRITTEN_BYTES = "only archived messages, bytes written per message and node";
     public static final String ROOM_CREATION = "CPU time of creating one relative to joining one";

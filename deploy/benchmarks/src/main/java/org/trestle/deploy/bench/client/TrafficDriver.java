@@ -138,6 +138,10 @@ public final class TrafficDriver {
         return generator.call(() -> delays.percentile(quantile));
     }
 
+    public void clearDelays() throws IOException {
+        generator.run(delays::clear);
+    }
+
     /** Keeps {@code messages} in flight until {@code total} have been delivered, and then drains them. */
     public void warmUp(int messages, int total) throws IOException {
         saturate(messages);

@@ -27,7 +27,7 @@ public final class ConferenceBench {
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
             One fsync took {fsync} ms.""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd, ejabberd-cluster (default all)
-              --only LIST        workloads: meetings, chat, bridge, office, rooms, storm, fast-storm, bridge-storm, warm-storm, scale, and growth,
+              --only LIST        workloads: meetings, chat, memory, bridge, office, rooms, storm, fast-storm, bridge-storm, warm-storm, scale, and growth,
                                  which repeats the selected meetings and chat on Trestle with ten times the rooms and clients (default all)
               --no-archives      archive no messages; --archives, the default, archives them on all servers
               --baseline DIR     also measure three nodes of the distribution in DIR, such as an earlier release
@@ -94,6 +94,9 @@ public final class ConferenceBench {
     private static Results measure(List<XmppBenchmarkServer> servers, ConferenceOptions options, double fsyncMillis)
             throws IOException {
         List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>();
+        if (options.runs("memory")) {
+            workloads.add(new EqualWorkMemoryWorkload(options.chatClients(), options.seconds()));
+        }
         if (options.runs("meetings")) {
             workloads.add(new MeetingsWorkload(options));
         }

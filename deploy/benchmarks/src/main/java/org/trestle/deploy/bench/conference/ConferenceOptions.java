@@ -34,6 +34,7 @@ record ConferenceOptions(
                         "--only",
                         "meetings",
                         "chat",
+                        "memory",
                         "growth",
                         "bridge",
                         "office",

@@ -21,7 +21,8 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * Trestle, it can then measure again with ten times as many chats or meetings.
  */
 abstract class LoadLevelSweepWorkload implements RepeatedWorkload<XmppBenchmarkServer> {
-    private static final int LIGHT_RATE = 300;
+    static final int LIGHT_RATE = 300;
+
     private static final int GROWTH_FACTOR = 10;
     private static final int SETTLE_SECONDS = 2;
 

@@ -21,6 +21,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  * other servers do not replicate sessions, so their result is the time to log in the same number of clients.
  */
 public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
+    private static final int PROBE_REQUESTS_PER_SECOND = 25;
     private static final double TARGET = 0.7;
     private static final int SENDERS = 20;
     private static final int MESSAGES_PER_SESSION = 3;
@@ -120,7 +121,7 @@ public final class ReconnectStormWorkload implements Workload<XmppBenchmarkServe
         if (!hasProbe) {
             return killAndResume(generator, cluster, clients, senders, deliveries);
         }
-        try (BridgeProbe probe = new BridgeProbe(generator.clientCount())) {
+        try (BridgeProbe probe = new BridgeProbe(generator.clientCount(), PROBE_REQUESTS_PER_SECOND)) {
             probe.start(cluster);
             Sample storm = killAndResume(generator, cluster, clients, senders, deliveries);
             return new Sample(storm.value(), storm.note(), probe.finish(ResultUnits.BRIDGE_PROBE));

@@ -15,7 +15,8 @@ enum ClusterRatio {
     LIGHT_CHAT(PublishedWorkload.CHAT, ResultUnits.LIGHT_CPU),
     WARM_STORM(PublishedWorkload.FAILOVER, ResultUnits.WARM_STORM),
     YOUNG_STORM(PublishedWorkload.FAILOVER, ResultUnits.STORM),
-    CHAT_MEMORY(PublishedWorkload.CHAT, ResultUnits.MEMORY);
+    CHAT_MEMORY(PublishedWorkload.CHAT, ResultUnits.MEMORY),
+    LIGHT_MEMORY(PublishedWorkload.MEMORY, ResultUnits.LIGHT_MEMORY);
 
     private final PublishedWorkload workload;
     private final String unit;

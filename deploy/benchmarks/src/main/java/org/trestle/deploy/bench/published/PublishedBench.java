@@ -12,6 +12,7 @@ import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.bulk.BulkBench;
 import org.trestle.deploy.bench.conference.ConferenceBench;
 import org.trestle.deploy.bench.conference.ReconnectStormWorkload;
 import org.trestle.deploy.bench.paired.PairedBench;
@@ -37,7 +38,7 @@ public final class PublishedBench {
     private static final String USAGE = """
             usage: deploy/bench published [OPTION]...
             Measures the published workloads, and after each one updates docs/bench and the generated tables of the manual.
-              --only LIST        workloads, separated by commas: pauses, direct, clients, paired, shipped, failover, chat, meetings, bridge, office, sizes, regressions, stress, neighbor, relay (default all)
+              --only LIST        workloads, separated by commas: pauses, direct, clients, paired, shipped, failover, chat, memory, meetings, bridge, office, sizes, bulk, regressions, stress, neighbor, relay (default all)
               --baseline DIR     the distribution of an earlier release, for paired, shipped, regressions and relay
               --also DIR         a further release for shipped
               --baseline-name N  the heading of its column (default its version)
@@ -206,6 +207,9 @@ public final class PublishedBench {
         }
         if (workload == PublishedWorkload.SIZES) {
             return SizeBench.measure(distribution, scratch, new BenchmarkArguments(options));
+        }
+        if (workload == PublishedWorkload.BULK) {
+            return BulkBench.measure(distribution, scratch, new BenchmarkArguments(options));
         }
         if (workload == PublishedWorkload.NEIGHBOR) {
             return NeighborBench.measure(distribution, scratch, new BenchmarkArguments(options));

@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench.published;
 
 import java.util.Locale;
+import org.trestle.deploy.bench.bulk.BulkBench;
 import org.trestle.deploy.bench.paired.PairedBench;
 import org.trestle.deploy.bench.paired.ShippedBench;
 import org.trestle.deploy.bench.pause.ClientPauseBench;
@@ -27,6 +28,10 @@ enum PublishedWorkload {
             "--only chat,growth --chat-clients 1000 --warm-up 40 --seconds 6 --samples 5",
             "{chat-clients} clients use TLS and resumption, and archives are {archives}. Each figure covers {seconds} s,"
                     + " after Trestle has warmed up for {warm-up} s."),
+    MEMORY(
+            "Memory with equal work",
+            "--only memory --chat-clients 1000 --seconds 30",
+            "The clients of [the chat](#chat) use each server for {seconds} s after its start, without saturating it."),
     MEETINGS(
             "Meetings",
             "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6 --samples 5",
@@ -43,6 +48,7 @@ enum PublishedWorkload {
             "{accounts} users log in, fetch their rosters and become available, in departments of {department} who are each"
                     + " other's contacts."),
     SIZES("Recommended sizes", "--department 50 --seconds 30", SizeBench.CONDITIONS),
+    BULK("Bulk operations", "--accounts 20000 --samples 3", BulkBench.CONDITIONS),
     REGRESSIONS(
             "Large rooms, the edge and failover time",
             "--warm-up 15 --seconds 6 --samples 3",

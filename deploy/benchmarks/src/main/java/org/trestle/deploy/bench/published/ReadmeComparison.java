@@ -15,9 +15,10 @@ final class ReadmeComparison {
     String text() {
         return "Compared with three ejabberd nodes, three Trestle nodes need "
                 + factor(ClusterRatio.CONNECTOR_MESSAGE) + " the CPU time for a bridge's message through a connector.\n"
-                + "Chat takes " + factor(ClusterRatio.SATURATED_CHAT) + " the CPU time at saturation, "
-                + factor(ClusterRatio.LIGHT_CHAT) + " at light load, and " + factor(ClusterRatio.CHAT_MEMORY)
-                + " the memory.\nA reconnect storm lasts " + factor(ClusterRatio.WARM_STORM) + " as long, or "
+                + "Chat takes " + factor(ClusterRatio.SATURATED_CHAT) + " the CPU time and "
+                + factor(ClusterRatio.CHAT_MEMORY) + " the memory at saturation, or " + factor(ClusterRatio.LIGHT_CHAT)
+                + " and " + factor(ClusterRatio.LIGHT_MEMORY) + " at light load.\nA reconnect storm lasts "
+                + factor(ClusterRatio.WARM_STORM) + " as long, or "
                 + factor(ClusterRatio.YOUNG_STORM) + " on nodes that have just started.\n";
     }
 

@@ -41,8 +41,12 @@ public record ClusterConsole(List<Path> directories) {
             run(0, "cluster", "initialize");
         }
         for (int member = 1; member < directories.size(); member++) {
-            run(member, "cluster", "join", firstAddress, find(TOKEN, run(0, "cluster", "invite")), "--force");
+            join(member, firstAddress);
         }
+    }
+
+    void join(int member, String firstAddress) throws IOException {
+        run(member, "cluster", "join", firstAddress, find(TOKEN, run(0, "cluster", "invite")), "--force");
     }
 
     /** Waits until the first {@code nodes} members accept archived messages, which a node that has just joined may refuse. */

@@ -87,17 +87,28 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     @Override
     public void start() throws IOException {
-        ServerProcess.recreateDirectory(directory);
-
-        // The nodes of a cluster present one certificate, as is usual. A host that only trains may lack openssl.
-        if (nodes.size() > 1
-                && !ServerProcess.outputOrEmpty("openssl", "version").isEmpty()) {
-            BenchmarkCertificate shared = BenchmarkCertificate.create(directory, domain());
-            certificateOptions =
-                    "tls { key = \"" + shared.key() + "\", certificate = \"" + shared.certificate() + "\" }";
-        }
         launchAll();
-        console().form(domain(), settings.host(0) + ":" + CLUSTER);
+        console().form(domain(), firstAddress());
+        provision();
+    }
+
+    /** Like {@link #start}, but all nodes except the first stay standalone until they {@link #join}. */
+    public void startWithOneMember() throws IOException {
+        launchAll();
+        console().run(0, "domain", domain());
+        console().run(0, "cluster", "initialize");
+        provision();
+    }
+
+    public void join(int node) throws IOException {
+        console().join(node, firstAddress());
+    }
+
+    private String firstAddress() {
+        return settings.host(0) + ":" + CLUSTER;
+    }
+
+    private void provision() throws IOException {
         StringBuilder users = new StringBuilder();
         for (String account : settings.accounts()) {
             users.append("%s@%s,%s%n".formatted(account, domain(), PASSWORD));
@@ -114,24 +125,23 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         for (int i = 1; i <= 2; i++) {
             runCommand(SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
         }
-        if (settings.archives() == ServerSettings.Archives.OFF && hasArchives()) {
+        if (settings.archives() == ServerSettings.Archives.OFF) {
             runCommand("", "archive", "off");
-        } else if (hasArchives()) {
+        } else {
             console().prepareArchives(nodes.size());
         }
     }
 
-    /**
-     * Returns whether the Trestle build under test supports message archives. Older builds, which serve as baselines,
-     * lack both archives and the SQLite library, so this method looks for that library.
-     */
-    private boolean hasArchives() throws IOException {
-        try (Stream<Path> libraries = Files.list(distribution.resolve("lib"))) {
-            return libraries.anyMatch(file -> file.getFileName().toString().startsWith("sqlite"));
+    /** Starts the nodes without any data, as standalone nodes. */
+    public void launchAll() throws IOException {
+        ServerProcess.recreateDirectory(directory);
+        // The nodes of a cluster present one certificate, as is usual. A host that only trains may lack openssl.
+        if (nodes.size() > 1
+                && !ServerProcess.outputOrEmpty("openssl", "version").isEmpty()) {
+            BenchmarkCertificate shared = BenchmarkCertificate.create(directory, domain());
+            certificateOptions =
+                    "tls { key = \"" + shared.key() + "\", certificate = \"" + shared.certificate() + "\" }";
         }
-    }
-
-    private void launchAll() throws IOException {
         for (int i = 0; i < nodes.size(); i++) {
             launch(i);
         }
@@ -303,18 +313,23 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     /** Runs a command of the program {@code trestle} on the first node. */
     public void runTrestle(String... arguments) throws IOException {
-        runProgram("trestle", "", arguments);
+        runShell(0, "trestle", arguments);
     }
 
     private void runCommand(String input, String... arguments) throws IOException {
-        runProgram("xmpp", input, arguments);
+        runProgram(0, "xmpp", input, arguments);
     }
 
-    private void runProgram(String program, String input, String... arguments) throws IOException {
+    /** Runs a command as a process, as an operator does, and returns its output. */
+    public String runShell(int node, String program, String... arguments) throws IOException {
+        return runProgram(node, program, "", arguments);
+    }
+
+    private String runProgram(int node, String program, String input, String... arguments) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
-                distribution.resolve("bin").resolve(program).toString(), "--node", data(0).toString());
+                distribution.resolve("bin").resolve(program).toString(), "--node", data(node).toString());
         builder.command().addAll(List.of(arguments));
-        ServerProcess.run(builder, input);
+        return ServerProcess.run(builder, input);
     }
 
     @Override
@@ -331,6 +346,13 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     public void stop() throws IOException {
         for (ServerProcess node : nodes) {
             node.kill();
+        }
+    }
+
+    /** Stops the nodes with SIGTERM, so that they commit their stores. */
+    public void stopGracefully() throws IOException {
+        for (ServerProcess node : nodes) {
+            node.stop();
         }
     }
 

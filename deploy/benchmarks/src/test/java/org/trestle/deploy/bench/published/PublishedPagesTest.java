@@ -158,7 +158,7 @@ final class PublishedPagesTest {
                 sample|ejabberd, three nodes|400
                 """);
 
-        String chat = "0.08× the CPU time at saturation, (not measured) at light load, and **1.5×** the memory.";
+        String chat = "0.08× the CPU time and **1.5×** the memory at saturation, or (not measured) and";
         assertTrue(pages.readme().contains(chat), pages.readme());
         String change = PublishedPages.comparisonWithBaseline(
                 BenchmarkRunner.read(checkout.resolve(PublishedPages.RESULTS), "chat"));
