@@ -71,6 +71,11 @@ public interface BackupSection {
         return isEmpty();
     }
 
+    /** Returns whether compressing this section's data is worth its time. */
+    default boolean isCompressible() {
+        return true;
+    }
+
     /**
      * Writes the selected data to a backup. Returns a description of each item that could not be read, and that the
      * backup therefore lacks.

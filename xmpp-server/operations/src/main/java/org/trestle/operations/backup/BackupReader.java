@@ -5,15 +5,17 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.zip.Inflater;
+import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
-import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.runtime.shell.UnusableFileException;
 
 /** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
 final class BackupReader {
+    private final InputStream decrypted;
     private final DataInputStream in;
     private final BackupManifest contents;
     private String table = "";
@@ -22,17 +24,21 @@ final class BackupReader {
 
     BackupReader(InputStream from, BackupCipher cipher) throws IOException {
         try {
-            InputStream plain =
-                    new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES);
-            plain.mark(1);
-            hasSections = plain.read() != BackupWriter.FORMAT.version();
-            plain.reset();
-            in = (hasSections ? BackupWriter.FORMAT_WITH_SECTIONS : BackupWriter.FORMAT).open(plain);
+            InputStream plain = new DecryptingInputStream(from, cipher);
+            int version = new DataInputStream(plain).readUnsignedByte();
+            if (version > BackupWriter.COMPRESSED_FORMAT.version()) {
+                throw new UnusableFileException(
+                        "it was written by a newer version of Trestle; use that version or a later one");
+            }
+            hasSections = version >= BackupWriter.FORMAT_WITH_SECTIONS.version();
+            decrypted = plain;
+            in = new DataInputStream(new BufferedInputStream(
+                    version == BackupWriter.COMPRESSED_FORMAT.version()
+                            ? new InflaterInputStream(plain, new Inflater(), BackupCipher.BLOCK_BYTES)
+                            : plain,
+                    BackupCipher.BLOCK_BYTES));
             contents = BackupManifest.read(in);
             table = in.readUTF();
-        } catch (UnreadableDataException exception) {
-            throw new UnusableFileException(
-                    "it was written by a newer version of Trestle; use that version or a later one");
         } catch (EOFException failure) {
             throw truncated();
         }
@@ -106,7 +112,8 @@ final class BackupReader {
     }
 
     private void requireEnd() throws IOException {
-        if (in.read() >= 0) {
+        // The compressed data may end with a full block, and only the last block proves that the file is complete.
+        if (in.read() >= 0 || decrypted.read() >= 0) {
             throw new UnusableFileException("it has extra data at the end; use another copy");
         }
     }

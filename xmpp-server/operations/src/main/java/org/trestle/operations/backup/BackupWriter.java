@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import java.util.zip.Deflater;
+import java.util.zip.DeflaterOutputStream;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
@@ -21,7 +23,9 @@ import org.trestle.runtime.shell.ConsoleException;
 /**
  * Writes a backup row by row, holding at most one block in memory.
  *
- * <p>The members and the tables come first. In format version 2, three sections follow. {@code storedRecords} has the profiles, and then the
+ * <p>The first byte is the format version. In version 3, everything after it is one zlib stream (RFC 1950).
+ *
+ * <p>The members and the tables come first. From version 2 on, three sections follow. {@code storedRecords} has the profiles, and then the
  * archived messages with their IDs, once for each archive. {@code uploadedFiles} has each file in pieces of 512 KiB, which start again if a
  * copy was damaged, and end early if none was intact; an empty piece marks a deleted file. {@code missingItems} has one line for each
  * unreadable file.
@@ -30,7 +34,10 @@ final class BackupWriter {
     /** The format of old backups, which have no sections. It is only read. */
     static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
+    /** The format of uncompressed backups. It is only read. */
     static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
+
+    static final VersionedEncoding COMPRESSED_FORMAT = new VersionedEncoding(3);
 
     /** The name of the last section, whose entries describe the items that the backup lacks. It is absent if there are none. */
     static final String MISSING_ITEMS = "missingItems";
@@ -50,10 +57,27 @@ final class BackupWriter {
             BackupSection.Selection selection,
             List<String> absent)
             throws IOException, ConsoleException {
-        TablesSnapshot tables = selection.tables();
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
-        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
-        out.writeByte(FORMAT_WITH_SECTIONS.version());
+        encrypted.write(COMPRESSED_FORMAT.version());
+        try (Deflater deflater = new Deflater(Deflater.BEST_SPEED)) {
+            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(
+                    new DeflaterOutputStream(encrypted, deflater, BackupCipher.BLOCK_BYTES), BackupCipher.BLOCK_BYTES));
+            BackupSummary summary = writeContent(out, deflater, contents, sections, selection, absent);
+            // Closing writes the last block, which marks the file as complete. It must not happen after a failure.
+            out.close();
+            return summary;
+        }
+    }
+
+    private static BackupSummary writeContent(
+            DataOutputStream out,
+            Deflater deflater,
+            BackupManifest contents,
+            List<BackupSection> sections,
+            BackupSection.Selection selection,
+            List<String> absent)
+            throws IOException, ConsoleException {
+        TablesSnapshot tables = selection.tables();
         contents.write(out);
         for (String table : order(tables)) {
             rows(out, table, rowsToSave(tables, table));
@@ -63,6 +87,8 @@ final class BackupWriter {
         List<String> missing = new ArrayList<>(absent);
         for (BackupSection section : sections) {
             out.writeUTF(section.name());
+            out.flush();
+            deflater.setLevel(section.isCompressible() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
             items.put(section.name(), 0L);
             missing.addAll(section.save(selection, entry -> {
                 // The owner is checked after its data was read, because its name may have passed to another account.
@@ -81,8 +107,6 @@ final class BackupWriter {
             out.writeBoolean(false);
         }
         out.writeUTF("");
-        out.flush();
-        encrypted.close();
         return BackupSummary.of(contents, tables, items, missing);
     }
 

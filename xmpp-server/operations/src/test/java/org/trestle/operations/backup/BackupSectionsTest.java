@@ -1,5 +1,6 @@
 package org.trestle.operations.backup;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -11,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
@@ -36,7 +38,7 @@ final class BackupSectionsTest {
 
     private final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
 
-    /** Three entries of two items each, which together span several encrypted blocks. */
+    /** Three entries of two items each. Without compression, they span several encrypted blocks. */
     private record ThreeEntries(String name) implements BackupSection {
         @Override
         public boolean isEmpty() {
@@ -44,9 +46,18 @@ final class BackupSectionsTest {
         }
 
         @Override
+        public boolean isCompressible() {
+            return !name.equals("files");
+        }
+
+        static byte[] content(int entry) {
+            return ("entry " + entry + "...").repeat(5_000).getBytes(StandardCharsets.US_ASCII);
+        }
+
+        @Override
         public List<String> save(Selection selection, EntryWriter out) throws IOException {
             for (int i = 0; i < 3; i++) {
-                out.write(new Entry(name + i, 2, new byte[50_000]));
+                out.write(new Entry(name + i, 2, content(i)));
             }
             return name.equals("damaged") ? List.of("one file", "another file") : List.of();
         }
@@ -92,6 +103,22 @@ final class BackupSectionsTest {
         assertEquals("files0", reader.nextEntry().owner());
         assertEquals("", reader.nextSection());
         assertNull(reader.nextEntry());
+    }
+
+    @Test
+    void onlyCompressibleSectionsAreCompressed() throws Exception {
+        assertTrue(backup(new ThreeEntries("storedRecords")).length < 5_000);
+        byte[] file = backup(new ThreeEntries("before"), new ThreeEntries("files"), new ThreeEntries("after"));
+        assertTrue(file.length > 150_000 && file.length < 160_000, "size " + file.length);
+
+        BackupReader reader = new BackupReader(afterHeader(file), CIPHER);
+        for (String name : List.of("before", "files", "after")) {
+            assertEquals(name, reader.nextSection());
+            for (int i = 0; i < 3; i++) {
+                assertArrayEquals(ThreeEntries.content(i), reader.nextEntry().content());
+            }
+        }
+        assertEquals("", reader.nextSection());
     }
 
     @Test

@@ -45,6 +45,12 @@ public final class UploadBackup implements BackupSection {
         return "uploadedFiles";
     }
 
+    /** Most uploads are pictures or encrypted files. */
+    @Override
+    public boolean isCompressible() {
+        return false;
+    }
+
     private Stream<UploadRecord> files() {
         return uploads.store.all().filter(upload -> upload.stored() != null);
     }
