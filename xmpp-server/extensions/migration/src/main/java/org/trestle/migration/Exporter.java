@@ -1,19 +1,26 @@
 package org.trestle.migration;
 
+import com.google.common.collect.Lists;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.feature.groups.Group;
 import org.trestle.feature.groups.GroupStore;
+import org.trestle.feature.imports.ArchivePager;
 import org.trestle.feature.imports.ImportedGroup;
 import org.trestle.feature.imports.MessageElementConverter;
 import org.trestle.feature.imports.MigratedRecordType;
@@ -31,25 +38,25 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.xml.Attribute;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
-import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.store.ArchiveIdentifier;
-import org.trestle.store.ArchivePage;
-import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.archive.ArchivePayload;
 
-/** Writes the accounts, their data, the rooms and the groups as one XEP-0227 document. It holds one account's PEP data, or one page of its archive, in memory. */
+/** Writes the accounts, their data, the rooms and the groups as one XEP-0227 document. It holds the data of a few accounts in memory; see {@link AccountPrefetch}. */
 final class Exporter {
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
     private static final String PUBSUB_OWNER = PUBSUB + "#owner";
     private static final String PRIVACY = "jabber:iq:privacy";
+
+    /** The store reads the data of this many accounts while as many others are written. */
+    private static final int PREFETCHED_ACCOUNTS = 16;
 
     private final MigrationDependencies services;
     private final MigrationReport report;
     private final Writer out;
     private final AccountPepDataAccess content;
     private final RosterImportExport rosters;
+    private final ByteBuf message = Unpooled.buffer();
 
     Exporter(MigrationDependencies services, MigrationReport report, Writer out) {
         this.services = services;
@@ -91,10 +98,22 @@ final class Exporter {
                 .toList();
         if (!selected.isEmpty()) {
             out.write("<" + tag + XmlWriter.attribute("xmlns", namespace) + XmlWriter.attribute("jid", domain) + ">\n");
-            for (Account account : selected) {
-                user(account);
-            }
+            users(selected);
             out.write("</" + tag + ">\n");
+        }
+    }
+
+    private void users(List<Account> accounts) throws IOException, ConsoleException {
+        Queue<AccountPrefetch> prefetched = new ArrayDeque<>();
+        Iterator<List<Account>> batches =
+                Lists.partition(accounts, PREFETCHED_ACCOUNTS).iterator();
+        for (Account account : accounts) {
+            if (prefetched.size() <= PREFETCHED_ACCOUNTS && batches.hasNext()) {
+                for (Account later : batches.next()) {
+                    prefetched.add(new AccountPrefetch(services.store(), content, BareJid.of(later.jid())));
+                }
+            }
+            user(account, prefetched.remove());
         }
     }
 
@@ -119,8 +138,8 @@ final class Exporter {
         }
     }
 
-    private void user(Account stored) throws IOException, ConsoleException {
-        BareJid account = BareJid.of(stored.jid());
+    private void user(Account stored, AccountPrefetch data) throws IOException, ConsoleException {
+        BareJid account = data.account();
         out.write("<user" + XmlWriter.attribute("name", account.local()) + ">\n");
         for (ScramKey key : services.credentials().keys(stored.jid())) {
             write(credentials("scram-credentials", Xep0227Source.SCRAM, key));
@@ -134,12 +153,10 @@ final class Exporter {
         roster(account);
         each(MigratedRecordType.SUBSCRIPTION_REQUESTS, rosters.requests(account));
         blockList(account);
-        each(MigratedRecordType.VCARDS, await(content.vCard(account)).stream().toList());
-        section(
-                MigratedRecordType.PRIVATE_XML,
-                Element.of("query", "jabber:iq:private"),
-                await(content.privateXml(account)));
-        nodes(await(content.nodes(account)));
+        AccountPrefetch.Profile profile = data.profile();
+        each(MigratedRecordType.VCARDS, profile.vCard().stream().toList());
+        section(MigratedRecordType.PRIVATE_XML, Element.of("query", "jabber:iq:private"), profile.privateXml());
+        nodes(profile.nodes());
         each(
                 MigratedRecordType.ARCHIVE_PREFERENCES,
                 Stream.ofNullable(services.archivePreferences().get(account)).toList());
@@ -149,7 +166,7 @@ final class Exporter {
                 services.offlineMessages().messages(account).stream()
                         .map(MessageElementConverter::element)
                         .toList());
-        archive(account);
+        archive(data.archive());
         out.write("</user>\n");
         report.add(MigratedRecordType.ACCOUNTS, 1);
         report.progress();
@@ -244,32 +261,25 @@ final class Exporter {
                 .build();
     }
 
-    private void archive(BareJid account) throws IOException, ConsoleException {
+    private void archive(ArchivePager pages) throws IOException, ConsoleException {
         out.write("<archive xmlns='" + Xep0227Source.ARCHIVE + "'>\n");
-        ArchiveQuery.Builder query = ArchiveQuery.of(ArchiveIdentifier.messagesOf(account.toString()))
-                .max(ArchiveQuery.MAX_RECORDS);
-        ArchivePage page;
-        do {
-            page = await(services.store().query(query.build()));
-            for (ArchiveRecord record : page.records()) {
-                Element forwarded = Element.of("forwarded", "urn:xmpp:forward:0")
-                        .child(Element.of("delay", ImportXmlElements.DELAY)
-                                .attribute(
-                                        "stamp",
-                                        Instant.ofEpochMilli(record.time()).toString())
-                                .build())
-                        .child(MessageElementConverter.element(ArchivePayload.decode(record.payload())))
-                        .build();
-                write(Element.of("result", ImportXmlElements.MAM)
-                        .attribute("id", record.id())
-                        .child(forwarded)
-                        .build());
-                query.pageAfter(record.id());
+        for (List<ArchiveRecord> page = pages.next(); !page.isEmpty(); page = pages.next()) {
+            for (ArchiveRecord record : page) {
+                archivedMessage(record);
             }
-            report.add(MigratedRecordType.ARCHIVED_MESSAGES, page.records().size());
+            report.add(MigratedRecordType.ARCHIVED_MESSAGES, page.size());
             report.progress();
-        } while (!page.complete());
+        }
         out.write("</archive>\n");
+    }
+
+    /** Copies the stored content, as a client would get it. Parsing it into elements would take most of the export's time. */
+    private void archivedMessage(ArchiveRecord record) throws IOException {
+        ArchivePayload.decode(record.payload()).encodeStandalone(message.clear());
+        out.write("<result xmlns='" + ImportXmlElements.MAM + "'" + XmlWriter.attribute("id", record.id())
+                + "><forwarded xmlns='urn:xmpp:forward:0'><delay xmlns='" + ImportXmlElements.DELAY + "' stamp='"
+                + Instant.ofEpochMilli(record.time()) + "'/>" + message.toString(StandardCharsets.UTF_8)
+                + "</forwarded></result>\n");
     }
 
     private void section(MigratedRecordType kind, Element.Builder parent, List<Element> children) throws IOException {
@@ -290,9 +300,5 @@ final class Exporter {
     private void write(Element element) throws IOException {
         out.write(XmlWriter.text(element, ""));
         out.write('\n');
-    }
-
-    private static <T> T await(CompletionStage<T> read) throws ConsoleException {
-        return Await.done(read, Await.CHANGE_TIMEOUT);
     }
 }

@@ -18,7 +18,8 @@ import org.trestle.store.Store;
  * devices. This information is deleted together with the account.
  */
 final class ImportedRecordTracker {
-    private static final String KEY = "import-ledger";
+    static final String KEY = "import-ledger";
+
     private static final int MAX_DIGESTS = 20_000;
 
     private final Store store;

@@ -1,6 +1,6 @@
 package org.trestle.migration;
 
-import java.io.BufferedWriter;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -28,6 +28,7 @@ import org.trestle.runtime.shell.UnusableFileException;
 /** The commands {@code xmpp import} and {@code xmpp export}. A node runs one of them at a time, which bounds their memory and threads. */
 public final class MigrationCommands {
     private static final int IMPORT_HEAP_PERCENT = 30;
+    private static final int EXPORT_BUFFER_BYTES = 128 << 10;
     private static final String REPEAT =
             "Repeat the import afterwards: it keeps what is already imported, and creates no duplicates.";
 
@@ -114,7 +115,8 @@ public final class MigrationCommands {
         begin();
         try (AtomicFileOutputStream file = request.terminal().create(request.argument(0), request.has("--force"))) {
             Await.done(services.cluster().tables().barrier(), Await.CHANGE_TIMEOUT);
-            Writer out = new BufferedWriter(new OutputStreamWriter(file, StandardCharsets.UTF_8));
+            Writer out =
+                    new OutputStreamWriter(new BufferedOutputStream(file, EXPORT_BUFFER_BYTES), StandardCharsets.UTF_8);
             new Exporter(services, report, out).run();
             out.flush();
             return report.finish("exported to " + CommandFileResult.name(file.finish())

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.Writer;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Row;
+import org.trestle.feature.imports.ArchivePager;
 import org.trestle.feature.imports.ImportedRoom;
 import org.trestle.feature.imports.ImportedRoomMessage;
 import org.trestle.feature.imports.MessageElementConverter;
@@ -28,10 +30,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
 import org.trestle.protocol.xml.Element;
 import org.trestle.protocol.xml.XmlWriter;
-import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.store.ArchivePage;
-import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 
 /** Writes the persistent rooms with their archives. It holds one room and one page of its archive in memory. */
@@ -93,18 +92,14 @@ final class RoomExport {
     }
 
     private void archive(BareJid address, Room room) throws IOException, ConsoleException {
-        ArchiveQuery.Builder query =
-                ArchiveQuery.of(RoomArchive.nameOf(address.toString(), room)).max(ArchiveQuery.MAX_RECORDS);
-        ArchivePage page;
-        do {
-            page = Await.done(services.store().query(query.build()), Await.CHANGE_TIMEOUT);
-            for (ArchiveRecord record : page.records()) {
+        ArchivePager pages = new ArchivePager(services.store(), RoomArchive.nameOf(address.toString(), room));
+        for (List<ArchiveRecord> page = pages.next(); !page.isEmpty(); page = pages.next()) {
+            for (ArchiveRecord record : page) {
                 write(RoomElements.archived(message(record)));
-                query.pageAfter(record.id());
             }
-            report.add(MigratedRecordType.ROOM_MESSAGES, page.records().size());
+            report.add(MigratedRecordType.ROOM_MESSAGES, page.size());
             report.progress();
-        } while (!page.complete());
+        }
     }
 
     private static ImportedRoomMessage message(ArchiveRecord record) {

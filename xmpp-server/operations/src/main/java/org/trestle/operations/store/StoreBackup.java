@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.calls.history.CallHistoryStore;
+import org.trestle.feature.imports.ArchivePager;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;

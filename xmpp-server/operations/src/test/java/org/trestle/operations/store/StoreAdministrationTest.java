@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.StateOnDisk;
+import org.trestle.feature.imports.ArchivePager;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.shell.ConsoleException;
@@ -80,15 +81,17 @@ final class StoreAdministrationTest extends StoreFixture {
     void aBackupContinuesWhenItsPositionIsDeleted() throws Exception {
         start(1);
         StoreWrite write = store(0).write();
-        for (int i = 0; i < 1_200; i++) {
+        for (int i = 0; i < 2_200; i++) {
             write.importRecord(new ArchiveEntry(ALICE, ""), "id" + i, i, new byte[1]);
         }
         await(write.commit());
         ArchivePager pages = new ArchivePager(store(0), ALICE);
         assertEquals(1_000, pages.next().size());
-        await(store(0).write().trim(ALICE, 1_049).commit());
+        await(store(0).query(ArchiveQuery.of(ALICE).build())); // This read follows that of the second page.
+        await(store(0).write().trim(ALICE, 2_049).commit());
+        assertEquals(1_000, pages.next().size());
         List<ArchiveRecord> rest = pages.next();
-        assertEquals(List.of(150, "id1050"), List.of(rest.size(), rest.get(0).id()));
+        assertEquals(List.of(150, "id2050"), List.of(rest.size(), rest.get(0).id()));
         assertEquals(List.of(), pages.next());
     }
 
