@@ -22,8 +22,7 @@ public final class BulkBench {
         int samples = options.number("--samples", 1, 1);
         Results results = new Results();
         results.note("accounts", String.format(Locale.ROOT, "%,d", accounts));
-        results.note(
-                "messages", String.format(Locale.ROOT, "%,d", accounts * GeneratedExport.MESSAGES_PER_ACCOUNT));
+        results.note("messages", String.format(Locale.ROOT, "%,d", accounts * GeneratedExport.MESSAGES_PER_ACCOUNT));
         for (int sample = 1; sample <= samples; sample++) {
             new BulkRound(distribution, scratch, results, "that size", "ratio").run(accounts, sample);
         }

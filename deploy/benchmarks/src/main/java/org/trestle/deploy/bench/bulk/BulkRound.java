@@ -63,7 +63,8 @@ final class BulkRound {
         results.addServer(cluster.name(), cluster.version());
         try {
             cluster.startWithOneMember();
-            Sample imported = time(cluster, () -> expect(messages, cluster.runShell(0, "xmpp", "import", file("import.xml"))));
+            Sample imported =
+                    time(cluster, () -> expect(messages, cluster.runShell(0, "xmpp", "import", file("import.xml"))));
             Sample first = time(cluster, () -> join(1));
             Sample second = time(cluster, () -> join(2));
             Sample backup;
@@ -77,7 +78,9 @@ final class BulkRound {
                 delays[0] = probe.takeP99Millis();
                 backup = time(cluster, () -> expect(messages, backupCommand(cluster, BUSY_NODE, "snapshot")));
                 delays[1] = probe.takeP99Millis();
-                export = time(cluster, () -> expect(messages, cluster.runShell(BUSY_NODE, "xmpp", "export", file("export.xml"))));
+                export = time(
+                        cluster,
+                        () -> expect(messages, cluster.runShell(BUSY_NODE, "xmpp", "export", file("export.xml"))));
                 delays[2] = probe.takeP99Millis();
             }
             cluster.stopGracefully();
@@ -111,7 +114,8 @@ final class BulkRound {
         String complete = (node + 1) + " of " + (node + 1) + " copies complete";
         while (!cluster.console().run(0, "store", "status").contains(complete)) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IOException("the copy is incomplete: " + cluster.console().run(0, "store", "status"));
+                throw new IOException(
+                        "the copy is incomplete: " + cluster.console().run(0, "store", "status"));
             }
             pause(POLL_INTERVAL);
         }
@@ -131,7 +135,8 @@ final class BulkRound {
     }
 
     private Path storeFile() throws IOException {
-        try (Stream<Path> all = Files.list(cluster.console().directories().getFirst().resolve("store"))) {
+        try (Stream<Path> all =
+                Files.list(cluster.console().directories().getFirst().resolve("store"))) {
             return all.filter(file -> file.toString().endsWith(".db"))
                     .findFirst()
                     .orElseThrow(() -> new IOException("the first node has no store"));
@@ -140,7 +145,14 @@ final class BulkRound {
 
     private void shell(String command, Path argument) throws IOException {
         ServerProcess.run(
-                new ProcessBuilder("bash", "-o", "pipefail", "-c", command, "bash", argument.toAbsolutePath().toString())
+                new ProcessBuilder(
+                                "bash",
+                                "-o",
+                                "pipefail",
+                                "-c",
+                                command,
+                                "bash",
+                                argument.toAbsolutePath().toString())
                         .directory(files.toFile()),
                 "");
     }

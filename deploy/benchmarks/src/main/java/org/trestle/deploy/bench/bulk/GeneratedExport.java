@@ -21,7 +21,8 @@ final class GeneratedExport {
     private static final int CONTACTS_PER_ACCOUNT = 4;
     private static final int WORDS = 20_000;
     private static final String LETTERS = "eeeeeetttaaaooiiinnnsssrrhhlldcumfpgwybvkäé";
-    private static final long FIRST_MILLIS = Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
+    private static final long FIRST_MILLIS =
+            Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
     private static final long YEAR_MILLIS = 365L * 24 * 3_600_000;
 
     private final SplittableRandom random;

@@ -327,7 +327,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private String runProgram(int node, String program, String input, String... arguments) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
-                distribution.resolve("bin").resolve(program).toString(), "--node", data(node).toString());
+                distribution.resolve("bin").resolve(program).toString(),
+                "--node",
+                data(node).toString());
         builder.command().addAll(List.of(arguments));
         return ServerProcess.run(builder, input);
     }
