@@ -24,16 +24,21 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Groups records by account in a bounded buffer, and then writes many accounts at a time so that their commits share disk flushes. */
 final class AccountRecordBuffer implements AutoCloseable {
-    private static final int WRITERS = 32;
+    /** A writer spends its time waiting for a read and two commits, so this number limits the accounts per second. */
+    private static final int WRITERS = 128;
 
-    /** The maximum amount of buffered XML, in characters. The parsed form takes several times as much memory. */
-    private static final int MAX_CHARS = 2 << 20;
+    /**
+     * The maximum amount of buffered XML, in characters. As much again is being written meanwhile, and the parsed form takes several times as
+     * much memory.
+     */
+    private static final int MAX_CHARS = 1 << 20;
 
     private final MigrationReport report;
     private final boolean dryRun;
     private final ExecutorService writers = MigrationDependencies.pool(WRITERS);
     private final AccountRecordWriter.Targets targets;
     private final Map<BareJid, List<AccountRecord>> buffered = new LinkedHashMap<>();
+    private final List<CompletableFuture<Void>> writes = new ArrayList<>();
     private int chars;
 
     AccountRecordBuffer(MigrationDependencies services, MigrationReport report, boolean dryRun) {
@@ -63,7 +68,7 @@ final class AccountRecordBuffer implements AutoCloseable {
                 .add(new AccountRecord(kind, ImportedRecordTracker.digest(identity), content, node, id, time));
         chars += identity.length();
         if (chars > MAX_CHARS) {
-            flush();
+            startWrites();
         }
     }
 
@@ -72,15 +77,25 @@ final class AccountRecordBuffer implements AutoCloseable {
     }
 
     void flush() throws ConsoleException {
-        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        startWrites();
+        awaitWrites();
+    }
+
+    /** An account may have records in consecutive batches, so the previous batch must end first. */
+    private void startWrites() throws ConsoleException {
+        awaitWrites();
         buffered.forEach(
                 (account, records) -> writes.add(CompletableFuture.runAsync(() -> write(account, records), writers)));
         buffered.clear();
         chars = 0;
+    }
+
+    private void awaitWrites() throws ConsoleException {
         for (CompletableFuture<Void> write : writes) {
             Await.withoutTimeout(write);
             report.progress();
         }
+        writes.clear();
     }
 
     /** Links the offline messages of these accounts to their archived copies, which must have been stored. */
@@ -111,6 +126,11 @@ final class AccountRecordBuffer implements AutoCloseable {
 
     @Override
     public void close() {
+        // After a failure, interrupting the writes would leave records that the next import does not know about, and
+        // writes again.
+        CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null)
+                .join();
         writers.shutdownNow();
     }
 }

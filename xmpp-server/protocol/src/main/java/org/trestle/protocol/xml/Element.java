@@ -31,7 +31,12 @@ public record Element(String namespace, String name, List<Attribute> attributes,
      * @throws IllegalArgumentException if the text is not exactly one well-formed element in the XML subset of XMPP
      */
     public static Element parse(String text) {
-        return ElementReader.parse(text);
+        return ElementReader.tokenize(text).element();
+    }
+
+    /** Throws what {@link #parse} would throw, without building the element. */
+    public static void requireParsable(String text) {
+        ElementReader.tokenize(text);
     }
 
     /** Whether this element has the given name and namespace. */

@@ -62,14 +62,14 @@ public final class ElementReader {
         return new Element(tag.namespace(), tag.name(), tag.attributes(), nodes);
     }
 
-    static Element parse(String text) {
+    static Token.Child tokenize(String text) {
         Tokenizer tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
         tokenizer.append("<stream>".getBytes(StandardCharsets.UTF_8));
         tokenizer.append(text.getBytes(StandardCharsets.UTF_8));
         tokenizer.next();
         Token token = tokenizer.next();
         if (token instanceof Token.Child child && tokenizer.next() == null && tokenizer.buffered() == 0) {
-            return child.element();
+            return child;
         }
         throw new IllegalArgumentException(
                 "not one well-formed element" + (token instanceof Token.Violation v ? ": " + v.text() : ""));

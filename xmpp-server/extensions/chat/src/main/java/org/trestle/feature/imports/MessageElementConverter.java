@@ -23,7 +23,7 @@ public final class MessageElementConverter {
      */
     public static String checkedXml(Element element) {
         String xml = XmlWriter.text(element, "");
-        Element.parse(xml);
+        Element.requireParsable(xml);
         return xml;
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.migration.source;
 
+import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -11,16 +12,18 @@ import org.trestle.protocol.xml.Element;
 /** An XML element of the input that remembers which attributes and children have been read. Not thread-safe. */
 public final class TrackedElement implements TrackedInput {
     private final Element element;
-    private final List<TrackedElement> children;
     private final List<Attribute> unreadAttributes;
     private final List<String> leftOutAttributes = new ArrayList<>();
+
+    /** Created on demand, because most of the input is inside elements that are read as a {@link #whole}. */
+    private @Nullable List<TrackedElement> children;
+
     private boolean visited;
     private boolean textRead;
     private boolean wholeRead;
 
     public TrackedElement(Element element) {
         this.element = element;
-        this.children = element.children().stream().map(TrackedElement::new).toList();
         this.unreadAttributes = new ArrayList<>(element.attributes());
     }
 
@@ -66,20 +69,28 @@ public final class TrackedElement implements TrackedInput {
     }
 
     public List<TrackedElement> children() {
-        children.forEach(child -> child.visited = true);
+        allChildren().forEach(child -> child.visited = true);
+        return allChildren();
+    }
+
+    private List<TrackedElement> allChildren() {
+        if (children == null) {
+            children = List.copyOf(Lists.transform(element.children(), TrackedElement::new));
+        }
         return children;
     }
 
     public List<TrackedElement> children(String name, String namespace) {
-        List<TrackedElement> found =
-                children.stream().filter(child -> child.is(name, namespace)).toList();
+        List<TrackedElement> found = allChildren().stream()
+                .filter(child -> child.is(name, namespace))
+                .toList();
         found.forEach(child -> child.visited = true);
         return found;
     }
 
     /** Returns the first child with this name. Any further ones stay unread. */
     public @Nullable TrackedElement child(String name, String namespace) {
-        for (TrackedElement child : children) {
+        for (TrackedElement child : allChildren()) {
             if (child.is(name, namespace)) {
                 child.visited = true;
                 return child;
@@ -115,7 +126,7 @@ public final class TrackedElement implements TrackedInput {
         if (!textRead && !element.text().isBlank()) {
             unread.accept("text of " + tag);
         }
-        for (TrackedElement child : children) {
+        for (TrackedElement child : allChildren()) {
             if (child.visited) {
                 child.listUnread(unread, leftOut);
             } else {
