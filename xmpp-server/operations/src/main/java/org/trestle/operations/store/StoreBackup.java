@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -25,9 +24,6 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveRecord;
-import org.trestle.store.KeyValueQuery;
-import org.trestle.store.KeyValueQueryResult;
-import org.trestle.store.KeyValueRecord;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.StoreDecoder;
@@ -76,7 +72,10 @@ public final class StoreBackup implements BackupSection {
 
     @Override
     public List<String> save(Selection selection, EntryWriter out) throws IOException, ConsoleException {
-        StoreVerification verification = new StoreVerifier(store).verify(step -> {});
+        // With PostgreSQL, the archives are read through the indexes, which only a full verification covers.
+        StoreVerification verification = !usesDatabase() && store.isConfirmedByPeers()
+                ? StoreVerification.EMPTY
+                : new StoreVerifier(store).verify(step -> {});
         if (verification.damage() != null) {
             // The other data must still be saved if there is no better node for the backup.
             if (await(MemberReplicaHealth.survey(cluster, store)).stream().anyMatch(MemberReplicaHealth::isComplete)) {
@@ -90,11 +89,11 @@ public final class StoreBackup implements BackupSection {
                 selection.state().unappliedWrites(),
                 await(store.locally(copy -> copy.completeEngine().head(), 0L)));
         RecordWriter records = new RecordWriter(unapplied, isSaved, out);
-        for (List<String> owners = keyOwners(""); !owners.isEmpty(); owners = keyOwners(last(owners))) {
-            for (String owner : owners) {
-                if (isSaved.test(owner)) {
-                    saveKeyed(owner, records);
-                }
+        for (List<StoreOperation.Put> puts = profilesAfter("");
+                !puts.isEmpty();
+                puts = profilesAfter(puts.getLast().owner())) {
+            for (StoreOperation.Put put : puts) {
+                records.writeStored(put);
             }
         }
         if (usesDatabase()) {
@@ -155,15 +154,15 @@ public final class StoreBackup implements BackupSection {
     }
 
     private void saveArchivesInWriteOrder(RecordWriter out) throws IOException, ConsoleException {
-        ArchiveExporter.Page empty = new ArchiveExporter.Page(List.of(), 0, true);
-        ArchiveExporter.Page page = empty;
-        do {
-            long after = page.through();
-            page = await(store.locally(copy -> copy.completeEngine().exporter().pageAfter(after), empty));
+        CompletionStage<ArchiveExporter.Page> pending = pageAfter(0);
+        while (pending != null) {
+            ArchiveExporter.Page page = await(pending);
+            // The store's thread reads the next page while this one is compressed.
+            pending = page.complete() ? null : pageAfter(page.through());
             for (StoreOperation.Import record : page.records()) {
                 out.writeStored(record);
             }
-        } while (!page.complete());
+        }
         if (usesDatabase()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
@@ -176,7 +175,7 @@ public final class StoreBackup implements BackupSection {
             throws IOException, ConsoleException {
         for (List<ArchiveIdentifier> names = archives(new ArchiveIdentifier("", ""));
                 !names.isEmpty();
-                names = archives(last(names))) {
+                names = archives(names.getLast())) {
             for (ArchiveIdentifier archive : names) {
                 if (isSaved.test(archive.owner())) {
                     saveArchive(archive, out);
@@ -185,30 +184,18 @@ public final class StoreBackup implements BackupSection {
         }
     }
 
-    private List<String> keyOwners(String after) throws ConsoleException {
-        return await(store.locally(copy -> copy.completeEngine().keyOwnersAfter(after, NAMES_PER_READ), List.of()));
+    private CompletionStage<ArchiveExporter.Page> pageAfter(long sequence) {
+        return store.locally(
+                copy -> copy.completeEngine().exporter().pageAfter(sequence),
+                new ArchiveExporter.Page(List.of(), 0, true));
+    }
+
+    private List<StoreOperation.Put> profilesAfter(String owner) throws ConsoleException {
+        return await(store.locally(copy -> copy.completeEngine().exporter().profilesAfter(owner), List.of()));
     }
 
     private List<ArchiveIdentifier> archives(ArchiveIdentifier after) throws ConsoleException {
         return await(store.archivesAfter(after, NAMES_PER_READ));
-    }
-
-    /**
-     * Writes an owner's key-value records to the backup in their original write order. They are sorted in memory, which
-     * is safe because the quota limits their size.
-     */
-    private void saveKeyed(String owner, RecordWriter out) throws IOException, ConsoleException {
-        List<KeyValueRecord> records = new ArrayList<>();
-        for (boolean complete = false; !complete; ) {
-            KeyValueQueryResult page = await(store.read(KeyValueQuery.prefix(owner, "")
-                    .after(records.isEmpty() ? "" : last(records).key())));
-            records.addAll(page.records());
-            complete = page.complete();
-        }
-        records.sort(Comparator.comparingLong(KeyValueRecord::sequence));
-        for (KeyValueRecord record : records) {
-            out.writeStored(new StoreOperation.Put(owner, record.key(), record.value()));
-        }
     }
 
     private void saveArchive(ArchiveIdentifier archive, RecordWriter out) throws IOException, ConsoleException {
@@ -318,10 +305,6 @@ public final class StoreBackup implements BackupSection {
     public Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
         return await(store.locally(
                 copy -> copy.completeEngine().exporter().deletedSince(time.toEpochMilli(), accounts), Set.of()));
-    }
-
-    private static <T> T last(List<T> items) {
-        return items.getLast();
     }
 
     static <T> T await(CompletionStage<T> stage) throws ConsoleException {

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
@@ -12,7 +14,6 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyValueQuery;
-import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.postgres.PostgresSettings;
@@ -36,6 +37,9 @@ final class StoreRestorer {
     private long batchBytes;
     private boolean hasRecords;
 
+    /** The records of the last batch that are still absent after its write. The store looks for them while the next batch is read. */
+    private CompletionStage<List<StoreOperation>> unconfirmed = CompletableFuture.completedFuture(List.of());
+
     StoreRestorer(Cluster cluster, ReplicatedStore store) {
         this.cluster = cluster;
         this.store = store;
@@ -56,6 +60,7 @@ final class StoreRestorer {
     void finish() throws ConsoleException {
         if (hasRecords) {
             flush();
+            confirm();
             StoreBackup.await(store.locally(
                     copy -> {
                         copy.commit();
@@ -66,25 +71,39 @@ final class StoreRestorer {
     }
 
     private void flush() throws ConsoleException {
-        List<StoreOperation> absent = absentHere(List.copyOf(batch));
+        CompletionStage<List<StoreOperation>> lookup = absentHere(List.copyOf(batch));
         batch.clear();
         batchBytes = 0;
-        for (int attempt = 0; !absent.isEmpty(); attempt++) {
-            if (attempt == MAX_ATTEMPTS) {
-                throw new ConsoleException(
-                        ErrorCategory.BUSY,
-                        absent.size()
-                                + " records cannot be read after they were restored (\"xmpp store status\" shows the store of each node)");
-            }
+        confirm();
+        List<StoreOperation> absent = StoreBackup.await(lookup);
+        if (!absent.isEmpty()) {
             write(absent);
+            unconfirmed = absentHere(absent);
+        }
+    }
+
+    /** Waits until the last batch has been read back, and writes its absent records again. */
+    private void confirm() throws ConsoleException {
+        for (int attempt = 1; ; attempt++) {
             List<StoreOperation> failed = new ArrayList<>();
-            for (StoreOperation operation : absentHere(absent)) {
+            for (StoreOperation operation : StoreBackup.await(unconfirmed)) {
                 if (!(operation instanceof StoreOperation.Import record
                         && (hasExpired(record) || isInDatabase(record)))) {
                     failed.add(operation);
                 }
             }
-            absent = failed;
+            if (failed.isEmpty()) {
+                unconfirmed = CompletableFuture.completedFuture(List.of());
+                return;
+            }
+            if (attempt == MAX_ATTEMPTS) {
+                throw new ConsoleException(
+                        ErrorCategory.BUSY,
+                        failed.size()
+                                + " records cannot be read after they were restored (\"xmpp store status\" shows the store of each node)");
+            }
+            write(failed);
+            unconfirmed = absentHere(failed);
         }
     }
 
@@ -120,9 +139,9 @@ final class StoreRestorer {
         return entry.peer().equals(owner) || entry.peer().startsWith(owner + "/");
     }
 
-    /** Returns the operations whose records this node's copy of the store lacks. */
-    private List<StoreOperation> absentHere(List<StoreOperation> operations) throws ConsoleException {
-        return StoreBackup.await(store.locally(
+    /** Returns the operations whose records this node's copy of the store lacks, and prepares that copy for their write. */
+    private CompletionStage<List<StoreOperation>> absentHere(List<StoreOperation> operations) {
+        return store.locally(
                 copy -> {
                     List<StoreOperation> absent = new ArrayList<>();
                     for (StoreOperation operation : operations) {
@@ -130,9 +149,12 @@ final class StoreRestorer {
                             absent.add(operation);
                         }
                     }
+                    if (!absent.isEmpty()) {
+                        copy.expectBulkWrites();
+                    }
                     return absent;
                 },
-                operations));
+                operations);
     }
 
     private static boolean contains(SqliteEngine engine, StoreOperation operation) throws SQLException {
@@ -141,16 +163,8 @@ final class StoreRestorer {
                     .records()
                     .isEmpty();
         }
-        try {
-            return !engine.query(queryFor((StoreOperation.Import) operation))
-                    .records()
-                    .isEmpty();
-        } catch (StoreException failure) {
-            if (failure.reason() != StoreException.Reason.NOT_FOUND) {
-                throw failure;
-            }
-            return false;
-        }
+        StoreOperation.Import record = (StoreOperation.Import) operation;
+        return engine.contains(record.entry().archive(), record.id());
     }
 
     private static ArchiveQuery queryFor(StoreOperation.Import record) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +27,8 @@ import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyValueQuery;
+import org.trestle.store.KeyValueRecord;
+import org.trestle.store.StoreWrite;
 import org.trestle.store.replica.StoreFixture;
 import org.trestle.store.replica.StoreLimits;
 
@@ -87,6 +90,34 @@ final class StoreBackupTest extends StoreFixture {
 
         assertEquals(saved, List.of(records(ALICE), records(BOB)));
         assertTrue(usedBytes() < used * 1.15, "the store grew from " + used + " to " + usedBytes() + " bytes");
+    }
+
+    @Test
+    void eachProfileIsSavedWholeAndInTheOrderOfItsWrites() throws Exception {
+        List<String> owners = new ArrayList<>();
+        List<String> keys = new ArrayList<>();
+        // The second profile straddles the end of the first page.
+        for (String owner : List.of("a@example.org", "b@example.org", "c@example.org")) {
+            StoreWrite write = store(0).write();
+            for (int key = 700; key > 0; key--) {
+                write.put(owner, "key" + key, new byte[1]);
+                owners.add(owner);
+                keys.add("key" + key);
+            }
+            await(write.commit());
+        }
+
+        save();
+
+        assertEquals(owners, entries.stream().map(BackupSection.Entry::owner).toList());
+        backup.clear();
+        restore(entries);
+        assertEquals(
+                keys.subList(0, 700),
+                await(store(0).read(KeyValueQuery.prefix("b@example.org", ""))).records().stream()
+                        .sorted(Comparator.comparingLong(KeyValueRecord::sequence))
+                        .map(KeyValueRecord::key)
+                        .toList());
     }
 
     @Test

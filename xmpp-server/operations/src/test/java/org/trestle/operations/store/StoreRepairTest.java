@@ -1,9 +1,11 @@
 package org.trestle.operations.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.store.StoreConformance.await;
+import static org.trestle.store.StoreConformance.bytes;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -16,9 +18,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.StateOnDisk;
+import org.trestle.operations.backup.TestBackup;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
@@ -106,6 +111,39 @@ final class StoreRepairTest extends StoreFixture {
         BackupSection.Selection everything = new BackupSection.Selection(
                 StateOnDisk.of(cluster.node(node).tables.image()), owner -> true, owner -> false);
         return new StoreBackup(cluster.node(node).cluster, store(node)).save(everything, entry -> {});
+    }
+
+    @Test
+    void onlyOtherMembersCanConfirmACopy() throws Exception {
+        fill(2);
+        assertTrue(store(0).isConfirmedByPeers());
+
+        cluster.node(0).isolate(true);
+
+        assertFalse(store(0).isConfirmedByPeers());
+        assertEquals(List.of(), missingFromBackup(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"records", "keyed", "sqlite_autoindex_keyed_1"})
+    void theOthersDoNotConfirmACopyThatHasLostARowWhichABackupReads(String tree) throws Exception {
+        fill(3);
+        await(store(0).write().put(ALICE.owner(), "key", bytes("value")).commit());
+        StoreFileEditor.loseRow(cluster.node(0), tree);
+
+        assertFalse(store(0).isConfirmedByPeers());
+    }
+
+    @Test
+    void aDamagedIndexOfTheArchivesCostsABackupNoRecord() throws Exception {
+        fill(3);
+        StoreFileEditor.loseRow(cluster.node(0), "entries");
+        List<BackupSection.Entry> saved = new ArrayList<>();
+
+        List<String> missing = new StoreBackup(cluster.node(0).cluster, store(0))
+                .save(TestBackup.everything(cluster.node(0).tables), saved::add);
+
+        assertEquals(List.of(List.of(), 6), List.of(missing, saved.size()));
     }
 
     @Test

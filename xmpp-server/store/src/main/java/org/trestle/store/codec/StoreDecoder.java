@@ -64,6 +64,10 @@ public final class StoreDecoder {
         return items;
     }
 
+    public boolean hasMore() {
+        return position < input.length;
+    }
+
     /** Verifies that the whole input has been read, and returns {@code value}. */
     public <T> T end(T value) {
         if (position != input.length) {

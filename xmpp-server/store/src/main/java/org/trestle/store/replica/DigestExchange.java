@@ -16,11 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.StoreDecoder;
 import org.trestle.store.codec.StoreEncoder;
+import org.trestle.store.sqlite.ContentInspector.Depth;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.StructureInspector.Cursor;
 
@@ -49,7 +51,8 @@ final class DigestExchange {
         this.worker = worker;
         serve(DIGEST, in -> {
             DigestRange range = DigestRange.read(in);
-            return copy -> encode(copy.digest(range));
+            Depth depth = in.hasMore() && in.flag() ? Depth.RECORDS : Depth.RECORDS_AND_INDEXES;
+            return copy -> encode(copy.digest(range, depth));
         });
         serve(PROBED, in -> {
             long id = in.number();
@@ -84,9 +87,13 @@ final class DigestExchange {
      * digest, which costs no log entry and suffices unless the range is changing. If digests from different log
      * positions differ, it commits a {@link DigestProbe}.
      */
-    Digests collect(long history, DigestRange range, Collection<NodeId> peers) {
-        ReplicaDigest own = await(worker.submit(history, 0, copy -> copy.digest(range)));
-        Map<NodeId, ReplicaDigest> answers = ask(peers, DIGEST, range.write(request(history, own.position())));
+    Digests collect(long history, DigestRange range, Depth depth, Collection<NodeId> peers) {
+        LatestStoreWritePosition received = worker.received();
+        long position = received != null && received.history() == history ? received.sequence() : 0;
+        CompletionStage<ReplicaDigest> local = worker.submit(history, 0, copy -> copy.digest(range, depth));
+        Map<NodeId, ReplicaDigest> answers =
+                ask(peers, DIGEST, range.write(request(history, position)).flag(depth == Depth.RECORDS));
+        ReplicaDigest own = await(local);
         if (answers.values().stream().allMatch(answer -> isComparable(own, answer))) {
             return new Digests(own, answers);
         }

@@ -17,6 +17,7 @@ import org.trestle.cluster.api.LatestStoreWritePosition;
 import org.trestle.store.StoreException;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.ContentInspector.Depth;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SalvageBaseline;
@@ -42,6 +43,9 @@ public final class LocalStoreReplica {
     private static final long DELETION_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final long MAX_UNCOMMITTED_BYTES = 6 << 20;
+    /** The limit after {@link #expectBulkWrites}. */
+    private static final long MAX_UNCOMMITTED_BULK_BYTES = 24 << 20;
+
     private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
     private static final int OPERATION_OVERHEAD_BYTES = 64;
     private static final int MAX_PROBED_DIGESTS = 64;
@@ -57,6 +61,7 @@ public final class LocalStoreReplica {
     private final Map<Long, ReplicaDigest> probed = BoundedMap.fifo(MAX_PROBED_DIGESTS);
     private final List<SequencedOperation> uncommitted = new ArrayList<>();
     private long uncommittedBytes;
+    private boolean isBulk;
     private long lastCommit = System.nanoTime();
     private long lastAttempt;
     private @Nullable LatestStoreWritePosition head;
@@ -121,12 +126,12 @@ public final class LocalStoreReplica {
     }
 
     /** Computes the digest of a range. Throws {@link StoreException} while operations are missing. */
-    ReplicaDigest digest(DigestRange range) throws SQLException {
+    ReplicaDigest digest(DigestRange range, Depth depth) throws SQLException {
         SqliteEngine open = engine();
         if (!open.hasAllOperations()) {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is catching up");
         }
-        return new ReplicaDigest(open.content().digest(range), open.head(), open.isComplete(), isDamaged());
+        return new ReplicaDigest(open.content().digest(range, depth), open.head(), open.isComplete(), isDamaged());
     }
 
     /** Returns the digest that was computed for a {@link DigestProbe}. Throws {@link StoreException} if there is none. */
@@ -203,7 +208,7 @@ public final class LocalStoreReplica {
 
     private void answer(DigestProbe probe) {
         try {
-            probed.put(probe.id(), run(copy -> digest(probe.range())));
+            probed.put(probe.id(), run(copy -> digest(probe.range(), Depth.RECORDS_AND_INDEXES)));
         } catch (IOException | SQLException | RuntimeException cause) {
             LOG.debug("cannot compute a digest", cause);
         }
@@ -239,6 +244,7 @@ public final class LocalStoreReplica {
      * that the batch fills.
      */
     void fill(long after, OperationBatch batch) {
+        expectBulkWrites();
         SqliteEngine open = engine();
         attempt(() -> {
             // If the other node's store was emptied by a Clear operation, its batch begins with that operation. If this
@@ -252,6 +258,15 @@ public final class LocalStoreReplica {
                 batch.operations().forEach(operation -> uncommittedBytes += operation.body().length);
             }
         });
+    }
+
+    /**
+     * Allows a larger transaction and page cache until the next commit. A copy or a restore changes index pages at random, and then writes
+     * each of them less often.
+     */
+    public void expectBulkWrites() {
+        isBulk = true;
+        attempt(engine()::enlargeCache);
     }
 
     /**
@@ -270,7 +285,8 @@ public final class LocalStoreReplica {
                 open.backgroundStep();
             }
             long interval = open.hasUncommittedDeletions() ? DELETION_INTERVAL_NANOS : COMMIT_INTERVAL_NANOS;
-            if (uncommittedBytes >= MAX_UNCOMMITTED_BYTES || System.nanoTime() - lastCommit >= interval) {
+            long limit = isBulk ? MAX_UNCOMMITTED_BULK_BYTES : MAX_UNCOMMITTED_BYTES;
+            if (uncommittedBytes >= limit || System.nanoTime() - lastCommit >= interval) {
                 commitNow();
             }
         });
@@ -308,6 +324,7 @@ public final class LocalStoreReplica {
         engine().commit();
         uncommitted.clear();
         uncommittedBytes = 0;
+        isBulk = false;
         lastCommit = System.nanoTime();
     }
 

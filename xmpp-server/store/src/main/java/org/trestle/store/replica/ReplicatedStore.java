@@ -278,6 +278,15 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return head == null ? StoreVerification.EMPTY : scrubber.verify(head.history(), step);
     }
 
+    /**
+     * Returns true if the other members confirm that this node's replica has all records, which takes a fraction of the time of
+     * {@link #verify}. False proves nothing, and a single node always gets it. Blocks.
+     */
+    public boolean isConfirmedByPeers() {
+        LatestStoreWritePosition head = head();
+        return head != null && scrubber.pass(head.history(), () -> {}).isConfirmedByPeers();
+    }
+
     /** Like {@link #verify}, but compares only the numbers of records in each archive and profile, which is quick. */
     public StoreVerification compareCounters() {
         LatestStoreWritePosition head = head();

@@ -6,6 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Retry;
@@ -28,12 +30,6 @@ final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
 
     /**
-     * After each batch, catch-up pauses for the batch's duration divided by this number, so that clients still get time
-     * on the store's thread.
-     */
-    private static final int PAUSE_DIVISOR = 3;
-
-    /**
      * The number of consecutive failures after which catch-up counts as stalled. A few failures are normal while the
      * nodes start or elect a leader.
      */
@@ -49,7 +45,10 @@ final class StoreCatchUp {
     private final AtomicBoolean active = new AtomicBoolean();
     private final AtomicInteger failures = new AtomicInteger();
     private final AtomicInteger repeatedCopies = new AtomicInteger();
+    private final AtomicReference<@Nullable Fetch> prefetched = new AtomicReference<>();
     private volatile boolean closed;
+
+    private record Fetch(long history, SequenceGap gap, CompletionStage<OperationBatch> batch) {}
 
     StoreCatchUp(StoreWorker worker, StoreRpc rpc, StoreScrubber scrubber, Timers timers) {
         this.scrubber = scrubber;
@@ -89,6 +88,7 @@ final class StoreCatchUp {
             }
             failures.set(0);
             repeatedCopies.set(0);
+            prefetched.set(null);
             active.set(false);
             start();
             return;
@@ -97,7 +97,6 @@ final class StoreCatchUp {
             timers.after(Retry.PAUSE, this::step);
             return;
         }
-        long started = timers.nanos();
         CompletionStage<Boolean> progressed = worker.health().state() == StoreHealth.State.DAMAGED
                 ? rebuild(head, true)
                 : copyBatch(head)
@@ -105,10 +104,7 @@ final class StoreCatchUp {
                                 isStalled() ? revertRebuild(head, failure) : CompletableFuture.failedFuture(failure));
         progressed.whenComplete((copied, failure) -> {
             failures.updateAndGet(count -> failure == null ? 0 : count + 1);
-            Duration pause = failure != null || !copied
-                    ? Retry.PAUSE
-                    : Duration.ofNanos((timers.nanos() - started) / PAUSE_DIVISOR);
-            timers.after(pause, this::step);
+            timers.after(failure != null || !copied ? Retry.PAUSE : Duration.ZERO, this::step);
         });
     }
 
@@ -123,9 +119,25 @@ final class StoreCatchUp {
                         copy -> Optional.ofNullable(copy.engine().firstGap()))
                 .thenCompose(gap -> gap.isEmpty()
                         ? verify(head)
-                        : rpc.copy(head.history(), gap.get())
+                        : fetch(head.history(), gap.get())
                                 .thenCompose(batch ->
                                         worker.submit(head.history(), 0, copy -> store(copy, gap.get(), batch))));
+    }
+
+    /** Returns the first batch of a gap. The second one is requested at once, so that it arrives while the first is being stored. */
+    private CompletionStage<OperationBatch> fetch(long history, SequenceGap gap) {
+        Fetch early = prefetched.getAndSet(null);
+        CompletionStage<OperationBatch> first =
+                early != null && early.history() == history && early.gap().equals(gap)
+                        ? early.batch()
+                        : rpc.copy(history, gap);
+        return first.thenApply(batch -> {
+            if (batch.through() < gap.through()) {
+                SequenceGap rest = new SequenceGap(batch.through(), gap.through(), gap.since());
+                prefetched.set(new Fetch(history, rest, rpc.copy(history, rest)));
+            }
+            return batch;
+        });
     }
 
     private CompletionStage<Boolean> verify(LatestStoreWritePosition head) {

@@ -22,7 +22,7 @@ public record StoreVerification(
         long surplus,
         long deficit) {
 
-    static final StoreVerification EMPTY = new StoreVerification(0, null, Set.of(), Set.of(), 0, 0);
+    public static final StoreVerification EMPTY = new StoreVerification(0, null, Set.of(), Set.of(), 0, 0);
 
     public StoreVerification {
         matching = Set.copyOf(matching);

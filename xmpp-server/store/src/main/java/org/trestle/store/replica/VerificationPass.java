@@ -19,6 +19,7 @@ import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.StoreException;
 import org.trestle.store.replica.DigestExchange.Digests;
+import org.trestle.store.sqlite.ContentInspector.Depth;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.RangeDigest;
 import org.trestle.store.sqlite.StoreDamageException;
@@ -86,14 +87,10 @@ final class VerificationPass {
     StoreVerification verify() {
         try {
             inspectOwnFile();
-            long last = local(copy -> copy.completeEngine().head());
-            for (long position = 0; position < last; pause.run()) {
-                long after = position;
-                DigestRange.Records range =
-                        local(copy -> copy.completeEngine().content().nextRecords(after, last));
+            forEachRecordRange(Depth.RECORDS_AND_INDEXES, range -> {
                 records += compare(range, true);
-                position = range.through();
-            }
+                return true;
+            });
             // The counters describe the same records again, so their differences are not added a second time.
             boolean addDifferences = differing.isEmpty();
             forEachCounterRange(range -> compare(range, addDifferences) >= 0);
@@ -104,6 +101,32 @@ final class VerificationPass {
             return result(FailureCauses.describe(cause));
         }
         return conclude();
+    }
+
+    /**
+     * Returns whether the intact replicas of other members have exactly the records of this one. Independent files do not lose the same rows,
+     * so that proves the records to be complete without an inspection. False proves nothing.
+     */
+    boolean isConfirmedByPeers() {
+        try {
+            return forEachRecordRange(Depth.RECORDS, this::isConfirmed) && forEachCounterRange(this::isConfirmed);
+        } catch (StoreException unreadable) {
+            return false;
+        }
+    }
+
+    private boolean isConfirmed(DigestRange range) {
+        Digests digests = exchange.collect(history, range, Depth.RECORDS, peers);
+        peers.retainAll(digests.peers().keySet());
+        ReplicaDigest own = digests.own();
+        List<RangeDigest> intact = digests.peers().values().stream()
+                .filter(answer -> answer.verified() && !answer.damaged())
+                .map(ReplicaDigest::digest)
+                .toList();
+        return own.verified()
+                && !own.damaged()
+                && !intact.isEmpty()
+                && intact.stream().allMatch(own.digest()::equals);
     }
 
     /** Compares only the numbers of records, which takes a fraction of the time of {@link #verify}. */
@@ -129,13 +152,32 @@ final class VerificationPass {
         }
     }
 
-    /** Visits the ranges of counters until the visitor returns false. */
-    private void forEachCounterRange(Predicate<DigestRange.Counters> visitor) {
+    /** Visits the ranges of records until the visitor returns false, and returns whether it has accepted all. */
+    private boolean forEachRecordRange(Depth depth, Predicate<DigestRange.Records> visitor) {
+        long last = local(copy -> copy.completeEngine().head());
+        for (long position = 0; position < last; pause.run()) {
+            long after = position;
+            DigestRange.Records range =
+                    local(copy -> copy.completeEngine().content().nextRecords(after, last, depth));
+            if (!visitor.test(range)) {
+                return false;
+            }
+            position = range.through();
+        }
+        return true;
+    }
+
+    /** Like {@link #forEachRecordRange}, for the ranges of counters. */
+    private boolean forEachCounterRange(Predicate<DigestRange.Counters> visitor) {
         for (String position = ""; position != null; pause.run()) {
             String after = position;
             DigestRange.Counters range = local(copy -> copy.engine().content().nextCounters(after));
-            position = visitor.test(range) ? range.through() : null;
+            if (!visitor.test(range)) {
+                return false;
+            }
+            position = range.through();
         }
+        return true;
     }
 
     /** Compares one range with the intact replicas of the other members, and returns its number of records. */
@@ -177,7 +219,7 @@ final class VerificationPass {
      * lost rows without knowing it. It is therefore made to inspect its file, once in a pass, and is asked again.
      */
     private Digests collectAndInspect(DigestRange range) {
-        Digests digests = exchange.collect(history, range, peers);
+        Digests digests = exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, peers);
         peers.retainAll(digests.peers().keySet());
         boolean askAgain = false;
         for (Map.Entry<NodeId, ReplicaDigest> peer : digests.peers().entrySet()) {
@@ -187,7 +229,7 @@ final class VerificationPass {
                 askAgain = true;
             }
         }
-        return askAgain ? exchange.collect(history, range, peers) : digests;
+        return askAgain ? exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, peers) : digests;
     }
 
     /**

@@ -39,6 +39,9 @@ final class ArchiveCatalog {
     private final SqliteDatabase database;
     private final BoundedMap<ArchiveIdentifier, Counters> cache = BoundedMap.lru(MAX_CACHED_ARCHIVES);
 
+    /** The last name that has no archive. An import or a restore asks for it once for each of its records. */
+    private @Nullable ArchiveIdentifier lastAbsent;
+
     ArchiveCatalog(SqliteDatabase database) {
         this.database = database;
     }
@@ -46,11 +49,13 @@ final class ArchiveCatalog {
     @Nullable
     Counters find(ArchiveIdentifier name) throws SQLException {
         Counters archive = cache.get(name);
-        if (archive == null) {
+        if (archive == null && !name.equals(lastAbsent)) {
             archive = database.first(
                     SELECT + "WHERE detached = 0 AND owner = ? AND name = ?", Counters::new, name.owner(), name.name());
             if (archive != null) {
                 cache(name, archive);
+            } else {
+                lastAbsent = name;
             }
         }
         return archive;
@@ -60,6 +65,7 @@ final class ArchiveCatalog {
         Counters archive = find(name);
         if (archive == null) {
             database.update("INSERT INTO archives VALUES (NULL, ?, ?, 0, 0, 0, 0)", name.owner(), name.name());
+            lastAbsent = null;
             archive = find(name);
         }
         if (archive == null) {

@@ -3,9 +3,13 @@ package org.trestle.store.sqlite;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
@@ -13,7 +17,7 @@ import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
 import org.trestle.store.codec.SequencedOperation;
 
-/** Reads the records of all archives for a backup, in the order in which they were written. */
+/** Reads the records of all archives and profiles for a backup, in the order in which they were written. */
 public final class ArchiveExporter {
     private static final int MAX_PAGE_RECORDS = 1_000;
 
@@ -60,6 +64,8 @@ public final class ArchiveExporter {
                 // The records of a deleted archive stay in the file until the background purge reaches them.
                 if (!writer.hasDetached() || writer.listing(listing.entry().archive(), position) != null) {
                     listed.add(listing);
+                } else {
+                    writer.requireDetached(listing.entry().archive(), position);
                 }
             }
             if (!listed.isEmpty()) {
@@ -67,6 +73,39 @@ public final class ArchiveExporter {
             }
         }
         return new Page(records, through, rows.size() < MAX_PAGE_RECORDS && bytes[0] < ArchivePage.MAX_BYTES);
+    }
+
+    /**
+     * Returns all keyed records of the next few owners after the given one, or none at the end. The records of each owner are in the order
+     * in which they were written. The quota limits their size.
+     */
+    public List<StoreOperation.Put> profilesAfter(String owner) throws SQLException {
+        record Written(long sequence, StoreOperation.Put put) {}
+        List<Written> rows = new ArrayList<>();
+        long[] bytes = {0};
+        database.visit(
+                "SELECT " + StoreOperationRowReader.COLUMNS + ", owner FROM keyed WHERE owner > ? ORDER BY owner, key",
+                row -> {
+                    String next = row.getString(5);
+                    boolean isFull = rows.size() >= MAX_PAGE_RECORDS || bytes[0] >= ArchivePage.MAX_BYTES;
+                    if (isFull && !next.equals(rows.getLast().put().owner())) {
+                        return false;
+                    }
+                    SequencedOperation stored = StoreOperationRowReader.verified(row);
+                    if (!(stored.decode() instanceof StoreOperation.Put put
+                            && put.owner().equals(next))) {
+                        throw new StoreDamageException("record " + stored.sequence() + " is listed under a wrong key");
+                    }
+                    bytes[0] += stored.body().length;
+                    return rows.add(new Written(stored.sequence(), put));
+                },
+                owner);
+        Map<String, List<Written>> byOwner = rows.stream()
+                .collect(Collectors.groupingBy(row -> row.put().owner(), LinkedHashMap::new, Collectors.toList()));
+        return byOwner.values().stream()
+                .flatMap(ofOwner -> ofOwner.stream().sorted(Comparator.comparingLong(Written::sequence)))
+                .map(Written::put)
+                .toList();
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.trestle.store.sqlite;
 
+import com.google.common.collect.Lists;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -287,6 +288,20 @@ final class ArchiveWriter {
                 : null;
     }
 
+    /** Reports damage unless a deleted archive of this name lists the record. Only that explains a record without a listing. */
+    void requireDetached(ArchiveIdentifier name, RecordPosition position) throws SQLException {
+        long listed = database.number(
+                "SELECT 1 FROM archives a CROSS JOIN entries e WHERE a.detached > 0 AND a.owner = ? AND a.name = ? "
+                        + "AND e.archive = a.id AND e.time = ? AND e.sequence = ?",
+                name.owner(),
+                name.name(),
+                position.time(),
+                position.sequence());
+        if (listed == 0) {
+            throw new StoreDamageException("an index lacks record " + position.sequence());
+        }
+    }
+
     /** Removes a record from one archive, and from the file if no other archive has it. */
     private void removeEntry(Counters archive, RecordPosition position) throws SQLException {
         StoreOperation operation = load(position);
@@ -345,9 +360,7 @@ final class ArchiveWriter {
 
     static List<ArchiveEntry> entries(StoreOperation record) {
         return record instanceof StoreOperation.Import imported
-                ? imported.listings().stream()
-                        .map(StoreOperation.Listing::entry)
-                        .toList()
+                ? Lists.transform(imported.listings(), StoreOperation.Listing::entry)
                 : ((StoreOperation.Append) record).entries();
     }
 

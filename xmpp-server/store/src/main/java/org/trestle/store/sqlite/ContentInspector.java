@@ -6,7 +6,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.KeyValueRecord;
@@ -26,21 +25,38 @@ public final class ContentInspector {
     private static final int MAX_RANGE_BYTES = 512 << 10;
     private static final int MAX_RANGE_OWNERS = 2_000;
     private static final String IN_RANGE = " WHERE sequence > ?1 AND sequence <= ?2";
-    private static final String SAME_ENTRY =
-            " WHERE archive = ? AND time = ? AND sequence = ? AND peer = ? AND address = ?";
+
+    /** A statement costs more than a lookup, so the statement that reads the records also looks for them in the index of times. */
+    private static final String HAS_TIME_ENTRY = ", EXISTS (SELECT 1 FROM records t INDEXED BY records_by_time"
+            + " WHERE t.time = records.time AND t.sequence = records.sequence)";
+
+    /**
+     * Finds an entry, which may have the peer 0 if {@code ?6} is set, and returns whether the index of peers is right about it. Reading that
+     * index's last column makes SQLite check the size of its row, which a search does not.
+     */
+    private static final String FIND_ENTRY = """
+            SELECT e.peer = 0 OR (
+                SELECT typeof(address) = 'integer' FROM entries INDEXED BY entries_by_peer
+                WHERE archive = ?1 AND time = ?2 AND sequence = ?3 AND peer = ?4 AND address = ?5 AND peer <> 0)
+            FROM entries e WHERE archive = ?1 AND time = ?2 AND sequence = ?3 AND +address = ?5 AND (+peer = ?4 OR (?6 AND +peer = 0))
+            """;
 
     private final SqliteDatabase database;
     private final ArchiveCatalog catalog;
     private final SqliteArchiveReader reader;
+    private final ArchiveWriter writer;
 
-    ContentInspector(SqliteDatabase database, ArchiveCatalog catalog, SqliteArchiveReader reader) {
+    ContentInspector(
+            SqliteDatabase database, ArchiveCatalog catalog, SqliteArchiveReader reader, ArchiveWriter writer) {
+        this.writer = writer;
         this.database = database;
         this.catalog = catalog;
         this.reader = reader;
     }
 
     /** Returns the next range of records, which ends at the sequence number {@code last} at the latest. */
-    public DigestRange.Records nextRecords(long after, long last) throws SQLException {
+    public DigestRange.Records nextRecords(long after, long last, Depth depth) throws SQLException {
+        int maxRows = depth == Depth.RECORDS ? 4 * MAX_RANGE_ROWS : MAX_RANGE_ROWS;
         long[] end = {last};
         long[] used = {0, 0};
         database.visit(
@@ -49,7 +65,7 @@ public final class ContentInspector {
                 row -> {
                     used[0]++;
                     used[1] += row.getLong(2);
-                    boolean full = used[0] >= MAX_RANGE_ROWS || used[1] >= MAX_RANGE_BYTES;
+                    boolean full = used[0] >= maxRows || used[1] >= MAX_RANGE_BYTES;
                     end[0] = full ? row.getLong(1) : last;
                     return !full;
                 },
@@ -74,13 +90,22 @@ public final class ContentInspector {
         return new DigestRange.Counters(after, through);
     }
 
-    public RangeDigest digest(DigestRange range) throws SQLException {
+    /** How much a digest verifies. On an intact file, both depths yield the same digest. */
+    public enum Depth {
+        /** What an {@link ArchiveExporter} reads. That excludes the indexes of the archives, which take most of the time. */
+        RECORDS,
+        RECORDS_AND_INDEXES
+    }
+
+    public RangeDigest digest(DigestRange range, Depth depth) throws SQLException {
+        // Only the indexes can tell whether a record belongs to a deleted archive.
+        boolean usesIndexes = depth == Depth.RECORDS_AND_INDEXES || writer.hasDetached();
         Accumulator digest = new Accumulator();
         if (range instanceof DigestRange.Records records) {
             String select = "SELECT " + StoreOperationRowReader.COLUMNS;
             database.visit(
-                    select + " FROM records" + IN_RANGE + " ORDER BY sequence",
-                    row -> addArchived(StoreOperationRowReader.verified(row), digest),
+                    select + (usesIndexes ? HAS_TIME_ENTRY : "") + " FROM records" + IN_RANGE + " ORDER BY sequence",
+                    row -> addArchived(row, usesIndexes, digest),
                     records.after(),
                     records.through());
             database.visit(
@@ -113,19 +138,11 @@ public final class ContentInspector {
         }
     }
 
-    private boolean addArchived(SequencedOperation stored, Accumulator digest) throws SQLException {
+    private boolean addArchived(ResultSet row, boolean usesIndexes, Accumulator digest) throws SQLException {
+        SequencedOperation stored = StoreOperationRowReader.verified(row);
+        require(stored, !usesIndexes || row.getBoolean(5));
         StoreOperation operation = stored.decode();
-        require(
-                stored,
-                "SELECT 1 FROM records INDEXED BY records_by_time WHERE time = ? AND sequence = ?",
-                stored.time(),
-                stored.sequence());
-        List<ArchiveEntry> visible = new ArrayList<>();
-        for (ArchiveEntry entry : ArchiveWriter.entries(operation)) {
-            if (isVisible(stored, entry, importedId(operation, entry))) {
-                visible.add(entry);
-            }
-        }
+        List<ArchiveEntry> visible = usesIndexes ? visibleEntries(stored, operation) : ArchiveWriter.entries(operation);
         if (visible.isEmpty()) {
             return true;
         }
@@ -142,6 +159,16 @@ public final class ContentInspector {
                         .bytes(ArchiveWriter.payload(operation)));
     }
 
+    private List<ArchiveEntry> visibleEntries(SequencedOperation stored, StoreOperation operation) throws SQLException {
+        List<ArchiveEntry> visible = new ArrayList<>();
+        for (ArchiveEntry entry : ArchiveWriter.entries(operation)) {
+            if (isVisible(stored, entry, importedId(operation, entry))) {
+                visible.add(entry);
+            }
+        }
+        return visible;
+    }
+
     /** Returns the ID with which a record was imported into an archive, or an empty string. */
     private static String importedId(StoreOperation operation, ArchiveEntry entry) {
         StoreOperation.Listing listing =
@@ -152,45 +179,26 @@ public final class ContentInspector {
     /** Returns false if the entry's archive has been deleted. Each node purges such entries at its own pace. */
     private boolean isVisible(SequencedOperation stored, ArchiveEntry entry, String importedId) throws SQLException {
         ArchiveCatalog.Counters archive = catalog.find(entry.archive());
-        long peer = reader.peerHash(entry.peer());
-        long address = reader.addressHash(entry.peer());
-        boolean isOmitted = PeerIndex.omits(entry) && hasEntry(archive, stored, 0, address);
-        if (archive == null || (!isOmitted && !hasEntry(archive, stored, peer, address))) {
-            require(
-                    stored,
-                    "SELECT 1 FROM archives a CROSS JOIN entries e WHERE a.detached > 0 AND a.owner = ? AND a.name = ? "
-                            + "AND e.archive = a.id AND e.time = ? AND e.sequence = ?",
-                    entry.archive().owner(),
-                    entry.archive().name(),
-                    stored.time(),
-                    stored.sequence());
+        RecordPosition position = new RecordPosition(stored.time(), stored.sequence());
+        Boolean isIndexed = archive == null
+                ? null
+                : database.first(
+                        FIND_ENTRY,
+                        row -> row.getBoolean(1),
+                        archive.id,
+                        stored.time(),
+                        stored.sequence(),
+                        reader.peerHash(entry.peer()),
+                        reader.addressHash(entry.peer()),
+                        PeerIndex.omits(entry));
+        if (archive == null || isIndexed == null) {
+            writer.requireDetached(entry.archive(), position);
             return false;
         }
-        if (peer != 0 && !isOmitted) {
-            // Reading the last column makes SQLite check the size of the index entry, which a search does not.
-            require(
-                    stored,
-                    "SELECT typeof(address) = 'integer' FROM entries INDEXED BY entries_by_peer" + SAME_ENTRY
-                            + " AND peer <> 0",
-                    archive.id,
-                    stored.time(),
-                    stored.sequence(),
-                    peer,
-                    address);
-        }
-        RecordPosition position = new RecordPosition(stored.time(), stored.sequence());
-        if (!importedId.isEmpty() && !position.equals(reader.findImported(archive, importedId))) {
-            throw new StoreDamageException("an index lacks record " + stored.sequence());
-        }
+        require(
+                stored,
+                isIndexed && (importedId.isEmpty() || position.equals(reader.findImported(archive, importedId))));
         return true;
-    }
-
-    private boolean hasEntry(
-            ArchiveCatalog.@Nullable Counters archive, SequencedOperation stored, long peer, long address)
-            throws SQLException {
-        String lookup = "SELECT 1 FROM entries" + SAME_ENTRY;
-        return archive != null
-                && database.number(lookup, archive.id, stored.time(), stored.sequence(), peer, address) == 1;
     }
 
     private boolean addKeyed(ResultSet row, Accumulator digest) throws SQLException {
@@ -202,12 +210,12 @@ public final class ContentInspector {
                 && KeyValueRecord.cost(put.key(), put.value().length) == row.getLong(8))) {
             throw new StoreDamageException("record " + stored.sequence() + " is listed with a wrong key or size");
         }
-        require(
-                stored,
+        long indexed = database.number(
                 "SELECT 1 FROM keyed WHERE owner = ? AND key = ? AND +sequence = ?",
                 put.owner(),
                 row.getBytes(6),
                 stored.sequence());
+        require(stored, indexed == 1);
         return digest.add(
                 1,
                 new StoreEncoder(stored.body().length + 32)
@@ -216,8 +224,8 @@ public final class ContentInspector {
                         .bytes(stored.body()));
     }
 
-    private void require(SequencedOperation stored, String lookup, Object... arguments) throws SQLException {
-        if (database.number(lookup, arguments) == 0) {
+    private static void require(SequencedOperation stored, boolean isIndexed) throws StoreDamageException {
+        if (!isIndexed) {
             throw new StoreDamageException("an index lacks record " + stored.sequence());
         }
     }

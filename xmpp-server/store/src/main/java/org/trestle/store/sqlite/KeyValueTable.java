@@ -80,11 +80,6 @@ final class KeyValueTable {
         return database.number("SELECT bytes FROM owners WHERE owner = ?", owner);
     }
 
-    List<String> ownersAfter(String after, int max) throws SQLException {
-        return database.list(
-                "SELECT owner FROM owners WHERE owner > ? ORDER BY owner LIMIT ?", row -> row.getString(1), after, max);
-    }
-
     /** Collects the records of one page. */
     private static final class PageBuilder {
         private final KeyValueQuery query;

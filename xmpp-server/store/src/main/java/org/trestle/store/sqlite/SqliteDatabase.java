@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.JDBC;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteOpenMode;
 
 /**
  * The only connection to the store's SQLite file, with its prepared statements. A transaction is always open, and reads
@@ -26,6 +28,9 @@ final class SqliteDatabase implements AutoCloseable {
 
     /** The maximum size of SQLite's page cache, which is allocated on demand outside the Java heap. */
     private static final int CACHE_KIB = 16 << 10;
+
+    /** The size while a copy is being filled or a backup restored. */
+    private static final int BULK_CACHE_KIB = 64 << 10;
 
     private static final List<String> PRAGMAS = List.of(
             "page_size = " + PAGE_BYTES,
@@ -59,6 +64,7 @@ final class SqliteDatabase implements AutoCloseable {
     private final Map<String, PreparedStatement> statements = new HashMap<>();
 
     private boolean failed;
+    private boolean hasBulkCache;
     private int schemaVersion;
 
     private SqliteDatabase(Connection connection) {
@@ -68,7 +74,9 @@ final class SqliteDatabase implements AutoCloseable {
     /** Opens or creates a file, or a database in memory if {@code file} is null. */
     static SqliteDatabase open(@Nullable Path file) throws SQLException {
         SqliteLibrary.load();
-        Properties options = new Properties();
+        SQLiteConfig config = new SQLiteConfig();
+        config.setOpenMode(SQLiteOpenMode.NOMUTEX); // The driver serializes all calls itself.
+        Properties options = config.toProperties();
         options.setProperty("jdbc.get_generated_keys", "false");
         // Pass the path as a URI, which escapes characters that the driver would otherwise parse as options.
         String location = file == null ? ":memory:" : file.toUri().toASCIIString();
@@ -88,6 +96,14 @@ final class SqliteDatabase implements AutoCloseable {
     /** Records the version that {@link StoreSchema#migrate} has found or established. */
     void schemaVersion(int version) {
         schemaVersion = version;
+    }
+
+    /** Selects the size of the page cache. SQLite frees the excess pages at once, unless they have uncommitted changes. */
+    void useBulkCache(boolean on) throws SQLException {
+        if (on != hasBulkCache) {
+            execute("PRAGMA cache_size = -" + (on ? BULK_CACHE_KIB : CACHE_KIB));
+            hasBulkCache = on;
+        }
     }
 
     boolean hasSchema(int version) {

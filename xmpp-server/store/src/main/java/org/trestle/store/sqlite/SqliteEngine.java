@@ -61,7 +61,7 @@ public final class SqliteEngine implements AutoCloseable {
         keyed = new KeyValueTable(database);
         exporter = new ArchiveExporter(database, writer, new RecordIds(seed));
         deletionPlanner = new DeletionPlanner(database, catalog, writer);
-        content = new ContentInspector(database, catalog, reader);
+        content = new ContentInspector(database, catalog, reader, writer);
         structure = new StructureInspector(database, catalog);
         measure();
     }
@@ -375,9 +375,13 @@ public final class SqliteEngine implements AutoCloseable {
         return catalog.namesAfter(after, max);
     }
 
-    /** Returns the owners of keyed records after the given one, in order. */
-    public List<String> keyOwnersAfter(String after, int max) throws SQLException {
-        return keyed.ownersAfter(after, max);
+    /** Returns whether an archive has a record with this ID. */
+    public boolean contains(ArchiveIdentifier name, String id) throws SQLException {
+        if (damaged) {
+            structure.checkArchive(name);
+        }
+        ArchiveCatalog.Counters archive = catalog.find(name);
+        return archive != null && reader.find(archive, id) != null;
     }
 
     /**
@@ -462,6 +466,11 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
+    /** Uses a larger page cache until the next commit of a change. */
+    public void enlargeCache() throws SQLException {
+        database.useBulkCache(true);
+    }
+
     /** Makes all changes durable. Afterwards, no file contains the content of deleted records. */
     public void commit() throws SQLException {
         if (!changed) {
@@ -470,6 +479,7 @@ public final class SqliteEngine implements AutoCloseable {
         catalog.save();
         progress.save();
         database.commit();
+        database.useBulkCache(false);
         changed = false;
         deleted = false;
         measure();

@@ -27,6 +27,7 @@ import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.ContentInspector.Depth;
 import org.trestle.store.sqlite.DigestRange;
 import org.trestle.store.sqlite.RangeDigest;
 import org.trestle.store.sqlite.SqliteEngine;
@@ -219,6 +220,6 @@ final class StoreIoErrorTest {
         for (var cursor = StructureInspector.Cursor.START; cursor != null; ) {
             cursor = engine.structure().step(cursor).orElse(null);
         }
-        return engine.content().digest(new DigestRange.Records(0, operations.size()));
+        return engine.content().digest(new DigestRange.Records(0, operations.size()), Depth.RECORDS_AND_INDEXES);
     }
 }

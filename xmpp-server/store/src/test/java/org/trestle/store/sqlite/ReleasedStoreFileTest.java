@@ -24,6 +24,7 @@ import org.trestle.store.ArchiveRecord;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.ContentInspector.Depth;
 
 /** Continues a file of schema version 1, which a crash has left with its write-ahead log. */
 final class ReleasedStoreFileTest {
@@ -54,7 +55,11 @@ final class ReleasedStoreFileTest {
                     List.of("id4", "id5"),
                     ids(engine, ArchiveQuery.of(ROOM).afterId("id3").beforeId("id6")));
             DigestRange all = new DigestRange.Records(0, 8);
-            assertEquals(fresh.content().digest(all), engine.content().digest(all));
+            for (Depth depth : Depth.values()) {
+                assertEquals(
+                        fresh.content().digest(all, Depth.RECORDS_AND_INDEXES),
+                        engine.content().digest(all, depth));
+            }
             for (var cursor = StructureInspector.Cursor.START; cursor != null; ) {
                 cursor = engine.structure().step(cursor).orElse(null);
             }
