@@ -2,13 +2,14 @@ package org.trestle.operations.diagnostics.support;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Removes secrets from a text. It replaces the cluster's known secrets in plain, Base64 and hexadecimal form, and
@@ -34,7 +35,8 @@ final class SecretRedactor {
     /** Matches the password in a URL such as {@code https://name:password@host}. */
     private static final Pattern URL_PASSWORD = Pattern.compile("(://[^/\\s:@]*:)[^/\\s@]+(?=@)");
 
-    private final List<String> known;
+    /** The forms of the known secrets by their first characters, so that one pass over a text finds them all. */
+    private final Map<String, List<String>> known;
 
     /** @param secrets the secrets that the cluster stores in plaintext */
     SecretRedactor(Iterable<String> secrets) {
@@ -49,20 +51,32 @@ final class SecretRedactor {
                 forms.add(HexFormat.of().formatHex(bytes).toUpperCase(Locale.ROOT));
             }
         }
-        this.known = forms.stream()
-                .sorted(Comparator.comparingInt(String::length).reversed())
-                .toList();
+        known = forms.stream().collect(Collectors.groupingBy(form -> form.substring(0, MIN_SECRET_CHARS)));
     }
 
     String redact(String text) {
-        String clean = text;
-        for (String secret : known) {
-            clean = clean.replace(secret, PLACEHOLDER);
-        }
+        String clean = withoutKnownSecrets(text);
         clean = PRIVATE_KEY.matcher(clean).replaceAll(PLACEHOLDER);
         clean = TOKEN.matcher(clean).replaceAll(PLACEHOLDER);
         clean = HEADER.matcher(clean).replaceAll("$1$2" + PLACEHOLDER);
         clean = URL_PASSWORD.matcher(clean).replaceAll("$1" + PLACEHOLDER);
         return NAMED.matcher(clean).replaceAll("$1$2" + PLACEHOLDER);
+    }
+
+    /** Secrets that overlap share one placeholder. */
+    private String withoutKnownSecrets(String text) {
+        StringBuilder clean = new StringBuilder(text.length());
+        int copied = 0;
+        for (int at = 0; at + MIN_SECRET_CHARS <= text.length(); at++) {
+            for (String secret : known.getOrDefault(text.substring(at, at + MIN_SECRET_CHARS), List.of())) {
+                if (text.startsWith(secret, at)) {
+                    if (at >= copied) {
+                        clean.append(text, copied, at).append(PLACEHOLDER);
+                    }
+                    copied = Math.max(copied, at + secret.length());
+                }
+            }
+        }
+        return clean.append(text, copied, text.length()).toString();
     }
 }
