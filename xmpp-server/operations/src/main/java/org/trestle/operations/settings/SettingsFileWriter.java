@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.trestle.admin.capability.NodeContext;
@@ -25,7 +26,7 @@ import org.trestle.admin.capability.SettingsSection.View;
 final class SettingsFileWriter {
     private static final Pattern PLAIN_NAME = Pattern.compile("(?!include|true|false|null)[A-Za-z][A-Za-z0-9_-]*");
     private static final Pattern PLAIN_VALUE = Pattern.compile("true|false|0|[1-9][0-9]{0,8}");
-    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\x{fffd}]");
+    private static final Pattern ESCAPED = Pattern.compile("[\"\\\\\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\x{fffd}]");
 
     private final NodeContext node;
 
@@ -117,18 +118,18 @@ final class SettingsFileWriter {
 
     /** Also escapes the characters that a terminal would interpret, because users choose some of the texts. */
     private static String quoted(String text) {
-        StringBuilder quoted = new StringBuilder("\"");
-        text.codePoints().mapToObj(Character::toString).forEach(each -> {
-            if (each.equals("\"") || each.equals("\\")) {
-                quoted.append('\\').append(each);
-            } else if (each.equals("\n")) {
-                quoted.append("\\n");
-            } else if (UNPRINTABLE.matcher(each).matches()) {
-                each.chars().forEach(unit -> quoted.append(String.format(Locale.ROOT, "\\u%04x", unit)));
-            } else {
-                quoted.append(each);
-            }
-        });
-        return quoted.append('"').toString();
+        return '"' + ESCAPED.matcher(text).replaceAll(found -> Matcher.quoteReplacement(escape(found.group()))) + '"';
+    }
+
+    private static String escape(String character) {
+        return switch (character) {
+            case "\"", "\\" -> "\\" + character;
+            case "\n" -> "\\n";
+            default ->
+                character
+                        .chars()
+                        .mapToObj(unit -> String.format(Locale.ROOT, "\\u%04x", unit))
+                        .collect(Collectors.joining());
+        };
     }
 }
