@@ -10,7 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * failed is delivered again with the same ID. Thread-safe.
  */
 final class DuplicateDetector {
-    private static final int MAX_ENTRIES = 4_096;
+    /** Starved nodes can leave a minute of traffic unacknowledged, all of which is sent again. */
+    private static final int MAX_ENTRIES = 32_768;
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<List<String>> seen = new LinkedHashSet<>();
