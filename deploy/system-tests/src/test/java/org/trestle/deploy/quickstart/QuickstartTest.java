@@ -39,6 +39,7 @@ final class QuickstartTest {
             #!/usr/bin/env bash
             case "$1" in
               --node) echo SUCCESS; exit ;;
+              run) echo 'the node runs with its data' ;;
               bridge | connector) echo READY ;;
             esac
             read -r _ < <(tail -f /dev/null --pid=$$)
