@@ -878,8 +878,9 @@
         <version>${surefire.plugin.version}</version>
         <configuration>
           <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. Each loads thousands of classes, so it also
-               avoids the full collections for a growing metaspace, and leaves the verification of bytecode to the integration tests. -->
-          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djava.net.preferIPv4Stack=true</argLine>
+               avoids the full collections for a growing metaspace, and leaves the verification of bytecode to the integration tests.
+               A small young generation touches fewer new pages, and Netty's flight recorder events only slow the start. -->
+          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn32m -XX:-UsePerfData -Dio.netty.jfr.enabled=false -Djava.net.preferIPv4Stack=true</argLine>
           <!-- Without a locale, Java can represent only ASCII in the names of files. The launcher sets the same one. -->
           <environmentVariables>
             <LC_ALL>C.UTF-8</LC_ALL>

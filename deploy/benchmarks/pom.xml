@@ -13,6 +13,10 @@
   <name>Trestle: benchmarks</name>
   <description>The benchmarks, and the simulated users and call bridges that the quickstart and the tests also use.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

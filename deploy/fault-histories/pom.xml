@@ -13,6 +13,10 @@
   <name>Trestle: fault-histories</name>
   <description>The events that a test with faults records, and the rules of the delivery guarantee that check them.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

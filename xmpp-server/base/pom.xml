@@ -13,6 +13,10 @@
   <name>Trestle: base</name>
   <description>General code that depends on no other module: limits, time, text, addresses, encodings and digests.</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.guava</groupId>

@@ -17,7 +17,8 @@ final class JobFactory {
             "--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED";
     static final String SHORT_LIVED = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
     static final String QUICK_LOADING =
-            "-XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
+            "-XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
+                    + " -Xmn32m -XX:-UsePerfData -Dio.netty.jfr.enabled=false";
     static final String IPV4 = "-Djava.net.preferIPv4Stack=true";
     static final String IPV6 = "-Djava.net.preferIPv4Stack=false";
     static final String FUZZ = "-Djazzer.hooks=false";
