@@ -835,29 +835,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Fails the build if a module declares a dependency that its code does not use. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>no-unused-dependencies</id>
-            <phase>package</phase>
-            <goals>
-              <goal>analyze-only</goal>
-            </goals>
-            <configuration>
-              <failOnWarning>true</failOnWarning>
-              <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
-              <ignoreNonCompile>true</ignoreNonCompile>
-              <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
-              <ignoredNonTestScopedDependencies>*</ignoredNonTestScopedDependencies>
-              <!-- Every module inherits the annotations, even one without main code. -->
-              <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -879,8 +856,8 @@
         <configuration>
           <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. Each loads thousands of classes, so it also
                avoids the full collections for a growing metaspace, and leaves the verification of bytecode to the integration tests.
-               A small young generation touches fewer new pages, and Netty's flight recorder events only slow the start. -->
-          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn32m -XX:-UsePerfData -Dio.netty.jfr.enabled=false -Djava.net.preferIPv4Stack=true</argLine>
+               Netty's flight recorder events only slow the start. -->
+          <argLine>@{trestle.agent} ${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-UsePerfData -Dio.netty.jfr.enabled=false -Djava.net.preferIPv4Stack=true</argLine>
           <!-- Without a locale, Java can represent only ASCII in the names of files. The launcher sets the same one. -->
           <environmentVariables>
             <LC_ALL>C.UTF-8</LC_ALL>
@@ -945,7 +922,7 @@
         <it.prepare>false</it.prepare>
       </properties>
     </profile>
-    <!-- Checks the formatting, and runs Error Prone and NullAway: mvn -B compile -Plint -->
+    <!-- Checks the formatting and the dependencies, and runs Error Prone and NullAway: mvn -B compile -Plint -->
     <profile>
       <id>lint</id>
       <build>
@@ -989,6 +966,29 @@
                       <version>${nullaway.version}</version>
                     </path>
                   </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Fails if a module declares a dependency that its code does not use. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>no-unused-dependencies</id>
+                <phase>compile</phase>
+                <goals>
+                  <goal>analyze-only</goal>
+                </goals>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
+                  <ignoreNonCompile>true</ignoreNonCompile>
+                  <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+                  <ignoredNonTestScopedDependencies>*</ignoredNonTestScopedDependencies>
+                  <!-- Every module inherits the annotations, even one without main code. -->
+                  <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
                 </configuration>
               </execution>
             </executions>

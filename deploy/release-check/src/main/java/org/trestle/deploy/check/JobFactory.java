@@ -18,7 +18,7 @@ final class JobFactory {
     static final String SHORT_LIVED = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
     static final String QUICK_LOADING =
             "-XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
-                    + " -Xmn32m -XX:-UsePerfData -Dio.netty.jfr.enabled=false";
+                    + " -XX:-UsePerfData -Dio.netty.jfr.enabled=false";
     static final String IPV4 = "-Djava.net.preferIPv4Stack=true";
     static final String IPV6 = "-Djava.net.preferIPv4Stack=false";
     static final String FUZZ = "-Djazzer.hooks=false";

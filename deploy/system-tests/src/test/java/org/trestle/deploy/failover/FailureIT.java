@@ -106,7 +106,7 @@ final class FailureIT {
         leader.start();
         leader.awaitConsole();
         cluster.awaitHealthy();
-        closing.add(TestClient.login(leader, "during", "new", "r"));
+        TestClient.login(leader, "during", "new", "r").close();
         cluster.awaitJournalEntry(leader, "was killed");
         String night =
                 leader.command("xmpp", "cluster", "journal"); // The node was down, so it learned this from the others.
