@@ -912,7 +912,9 @@
   </build>
 
   <profiles>
-    <!-- The default tier starts too few nodes to repay a class data archive. Any other profile of this file deactivates this one. -->
+    <!-- The default tier starts too few nodes to repay a class data archive. Its tests are so short that a second JVM mostly repeats the
+         warm-up of the first, so .mvn/maven.config builds two modules at a time, each with half of the cores. The other tiers need -T1.
+         Any other profile of this file deactivates this one. -->
     <profile>
       <id>default-tier</id>
       <activation>
@@ -920,6 +922,7 @@
       </activation>
       <properties>
         <it.prepare>false</it.prepare>
+        <test.forks>0.5C</test.forks>
       </properties>
     </profile>
     <!-- Checks the formatting and the dependencies, and runs Error Prone and NullAway: mvn -B compile -Plint -->
@@ -1069,7 +1072,7 @@
         <helm.skip>${skipTests}</helm.skip>
         <skipITs>true</skipITs>
         <unit.skipWithNamedIT>${skipTests}</unit.skipWithNamedIT>
-        <!-- Most modules lack the class. Instead, .ci/require-tests fails the last module if no test has run. -->
+        <!-- Most modules lack the class. Instead, .ci/require-tests fails the module that ends last if no test has run. -->
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
       <build>

@@ -12,6 +12,11 @@
   <name>Trestle: xmpp-server</name>
   <description>The entry points, and the assembly of a node.</description>
 
+  <properties>
+    <!-- This module builds on almost all earlier ones, so none is tested beside it. -->
+    <test.forks>1C</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -13,6 +13,11 @@
   <name>Trestle: operations</name>
   <description>The services that operate a node: backups, diagnostics, migration and the web server.</description>
 
+  <properties>
+    <!-- This module builds on almost all earlier ones, so none is tested beside it. -->
+    <test.forks>1C</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -71,7 +71,8 @@ final class TestSelectionTest {
     void namesSelectTheirClassesAndModules(String names, String arguments) throws Exception {
         String command = test(names).text().lines().findFirst().orElseThrow();
 
-        assertEquals("mvn -B -pl " + arguments, command.replaceAll("org/trestle/| -D(helm|keycloak).skip=true", ""));
+        assertEquals(
+                "mvn -B -T1 -pl " + arguments, command.replaceAll("org/trestle/| -D(helm|keycloak).skip=true", ""));
     }
 
     @ParameterizedTest
@@ -113,18 +114,24 @@ final class TestSelectionTest {
     }
 
     @Test
-    void theLastModuleFailsIfNoTestHasRunInThisBuild() throws Exception {
+    void theModuleThatEndsLastFailsIfNoTestHasRunInThisBuild() throws Exception {
         Path report = write(REPORT, "<testcase />");
         Files.setLastModifiedTime(report, FileTime.fromMillis(5_000));
 
-        assertEquals(0, requireTests("surefire", 4_900, "/last/pom.xml"));
-        assertEquals(1, requireTests("surefire", 5_100, "/last/pom.xml"));
-        assertEquals(0, requireTests("surefire", 5_100, "/first/pom.xml"));
+        assertEquals(List.of(0, 0), requireTestsInBoth("surefire", 4_900));
+        assertEquals(List.of(0, 1), requireTestsInBoth("surefire", 5_100));
+        assertEquals(List.of(0, 1), requireTestsInBoth("failsafe", 4_900));
         assertEquals(2, requireTests("surefire", 4_900, "/unknown/pom.xml"));
-        assertEquals(1, requireTests("failsafe", 4_900, "/last/pom.xml"));
 
         write(REPORT, "<testsuite />");
-        assertEquals(1, requireTests("surefire", 4_900, "/last/pom.xml"));
+        assertEquals(List.of(0, 1), requireTestsInBoth("surefire", 4_900));
+    }
+
+    /** Returns the exit statuses in a parallel build, in which the last module of the list ends first. */
+    private List<Integer> requireTestsInBoth(String plugin, long startMillis) throws Exception {
+        return List.of(
+                requireTests(plugin, startMillis, "/last/pom.xml"),
+                requireTests(plugin, startMillis, "/first/pom.xml"));
     }
 
     private int requireTests(String plugin, long startMillis, String pom) throws Exception {
