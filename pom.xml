@@ -835,6 +835,29 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Fails the build if a module declares a dependency that its code does not use. The default tier skips this. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>no-unused-dependencies</id>
+            <phase>package</phase>
+            <goals>
+              <goal>analyze-only</goal>
+            </goals>
+            <configuration>
+              <failOnWarning>true</failOnWarning>
+              <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
+              <ignoreNonCompile>true</ignoreNonCompile>
+              <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+              <ignoredNonTestScopedDependencies>*</ignoredNonTestScopedDependencies>
+              <!-- Every module inherits the annotations, even one without main code. -->
+              <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -923,9 +946,10 @@
       <properties>
         <it.prepare>false</it.prepare>
         <test.forks>0.5C</test.forks>
+        <mdep.analyze.skip>true</mdep.analyze.skip>
       </properties>
     </profile>
-    <!-- Checks the formatting and the dependencies, and runs Error Prone and NullAway: mvn -B compile -Plint -->
+    <!-- Checks the formatting, and runs Error Prone and NullAway: mvn -B compile -Plint -->
     <profile>
       <id>lint</id>
       <build>
@@ -969,29 +993,6 @@
                       <version>${nullaway.version}</version>
                     </path>
                   </annotationProcessorPaths>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- Fails if a module declares a dependency that its code does not use. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>no-unused-dependencies</id>
-                <phase>compile</phase>
-                <goals>
-                  <goal>analyze-only</goal>
-                </goals>
-                <configuration>
-                  <failOnWarning>true</failOnWarning>
-                  <!-- Libraries of tests and of the runtime are often loaded by name, which the analysis cannot see. -->
-                  <ignoreNonCompile>true</ignoreNonCompile>
-                  <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
-                  <ignoredNonTestScopedDependencies>*</ignoredNonTestScopedDependencies>
-                  <!-- Every module inherits the annotations, even one without main code. -->
-                  <ignoredDependencies>org.jspecify:jspecify</ignoredDependencies>
                 </configuration>
               </execution>
             </executions>
