@@ -74,6 +74,9 @@ public final class Peer extends PeerInbox {
     public volatile InputState inputState = InputState.CURRENT;
     public volatile boolean leftDuringLogin;
 
+    /** Whether the peer's stanzas keep arriving after the server has ended the stream gracefully. */
+    public volatile boolean hasStanzasInFlight;
+
     /** The link of which this peer is a connection, or null if the peer connects directly. */
     public volatile @Nullable FakeConnector connector;
 
@@ -607,6 +610,13 @@ public final class Peer extends PeerInbox {
         @Override
         public void close(@Nullable StreamError error) {
             terminate(error, false);
+        }
+
+        @Override
+        public void closeAfterInFlight(StreamError error) {
+            if (!hasStanzasInFlight) {
+                close(error);
+            }
         }
 
         @Override

@@ -70,6 +70,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
     private int pings;
     private boolean hasRequestedSequence;
 
+    /** Whether a waiting stanza was left for the connector to resend. So are all later ones, which would overtake it. */
+    private boolean leavesStanzasToConnector;
+
     private boolean hasLease;
 
     /** Why the connector's program has gone, or null unless the connector has released its lease. */
@@ -314,7 +317,8 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     public void handle(Stanza stanza) {
-        if (order.deferredPosition() == null || !willResend()) {
+        leavesStanzasToConnector |= order.deferredPosition() != null && willResend();
+        if (!leavesStanzasToConnector) {
             context().router().routeReceived(stanza, this);
         }
     }

@@ -26,6 +26,7 @@ import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stream.StreamError;
 
 /** Tests stanzas that arrive late or twice, because their sender resends them or their recipient logs in again. */
 @Tag("slow")
@@ -215,15 +216,34 @@ final class ResentStanzaTest extends ArchiveFixture {
         first.expectIq(Iq.Type.RESULT, "sequence");
     }
 
+    @Test
+    void aStanzaInFlightOnADrainedConnectionDoesNotOvertakeOneThatTheConnectorResends() throws Exception {
+        awaitEcho(join(bob, "bob"), "unlock");
+        Peer drained = connectorWithStalledMessage();
+        drained.hasStanzasInFlight = true;
+        send(drained, RESOURCE, "waiting");
+        drained.on(() -> {
+            drained.endpoint().closeGracefully(StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "drain"));
+            return null;
+        });
+        cluster.log().release(cluster.node(0).id);
+        awaitEcho(bob, "stalled");
+        cluster.settle();
+        cluster.settle();
+        send(drained, RESOURCE, "in flight");
+        cluster.settle();
+
+        Peer next = continueAfter(connector(2), 3);
+        send(next, RESOURCE, "waiting");
+        send(next, RESOURCE, "in flight");
+
+        bob.expectMessage("waiting");
+        bob.expectMessage("in flight");
+    }
+
     /** Returns a connection on the first node, whose room message with the number 3 is waiting for the log. */
     private Peer connectorWithStalledMessage() throws Exception {
-        Peer first = continueAfter(connector(0), 0);
-        first.send(Presence.of(
-                Presence.Type.AVAILABLE,
-                null,
-                Jid.of(ROOM + "/bridge"),
-                Element.of("x", "http://jabber.org/protocol/muc").build()));
-        first.message(Message.Type.GROUPCHAT, ROOM, "unlock");
+        Peer first = join(continueAfter(connector(0), 0), "bridge");
         awaitEcho(first, "unlock");
         cluster.settle();
         cluster.log().stall(cluster.node(0).id);
@@ -231,6 +251,16 @@ final class ResentStanzaTest extends ArchiveFixture {
         TestCluster.awaitCondition(
                 "the message is submitted", () -> cluster.log().held(cluster.node(0).id) > 0);
         return first;
+    }
+
+    /** Enters the room, and sends the message that unlocks it. */
+    private static Peer join(Peer peer, String nickname) {
+        peer.send(Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(ROOM + "/" + nickname),
+                Element.of("x", "http://jabber.org/protocol/muc").build()));
+        return peer.message(Message.Type.GROUPCHAT, ROOM, "unlock");
     }
 
     private static void awaitEcho(Peer occupant, String body) throws Exception {
