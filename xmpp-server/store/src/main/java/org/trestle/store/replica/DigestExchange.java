@@ -87,12 +87,12 @@ final class DigestExchange {
      * digest, which costs no log entry and suffices unless the range is changing. If digests from different log
      * positions differ, it commits a {@link DigestProbe}.
      */
-    Digests collect(long history, DigestRange range, Depth depth, Collection<NodeId> peers) {
+    Digests collect(long history, DigestRange range, Depth ownDepth, Depth peerDepth, Collection<NodeId> peers) {
         LatestStoreWritePosition received = worker.received();
         long position = received != null && received.history() == history ? received.sequence() : 0;
-        CompletionStage<ReplicaDigest> local = worker.submit(history, 0, copy -> copy.digest(range, depth));
+        CompletionStage<ReplicaDigest> local = worker.submit(history, 0, copy -> copy.digest(range, ownDepth));
         Map<NodeId, ReplicaDigest> answers =
-                ask(peers, DIGEST, range.write(request(history, position)).flag(depth == Depth.RECORDS));
+                ask(peers, DIGEST, range.write(request(history, position)).flag(peerDepth == Depth.RECORDS));
         ReplicaDigest own = await(local);
         if (answers.values().stream().allMatch(answer -> isComparable(own, answer))) {
             return new Digests(own, answers);

@@ -116,7 +116,7 @@ final class VerificationPass {
     }
 
     private boolean isConfirmed(DigestRange range) {
-        Digests digests = exchange.collect(history, range, Depth.RECORDS, peers);
+        Digests digests = exchange.collect(history, range, Depth.RECORDS, Depth.RECORDS, peers);
         peers.retainAll(digests.peers().keySet());
         ReplicaDigest own = digests.own();
         List<RangeDigest> intact = digests.peers().values().stream()
@@ -215,21 +215,26 @@ final class VerificationPass {
     }
 
     /**
-     * Collects the digests of a range. A peer whose digest differs may have
-     * lost rows without knowing it. It is therefore made to inspect its file, once in a pass, and is asked again.
+     * Collects the digests of a range. The peers read only their records, because each member's own pass checks its indexes. A peer whose
+     * digest differs may be damaged without knowing it. It therefore inspects its file, once in a pass, and answers again with its indexes.
      */
     private Digests collectAndInspect(DigestRange range) {
-        Digests digests = exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, peers);
+        Digests digests = exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, Depth.RECORDS, peers);
         peers.retainAll(digests.peers().keySet());
-        boolean askAgain = false;
-        for (Map.Entry<NodeId, ReplicaDigest> peer : digests.peers().entrySet()) {
-            ReplicaDigest answer = peer.getValue();
-            if (!answer.digest().equals(digests.own().digest()) && !answer.damaged() && inspected.add(peer.getKey())) {
-                exchange.inspect(history, peer.getKey(), pause);
-                askAgain = true;
+        List<NodeId> suspects = digests.peers().entrySet().stream()
+                .filter(peer -> !peer.getValue().damaged()
+                        && !peer.getValue().digest().equals(digests.own().digest()))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (suspects.isEmpty()) {
+            return digests;
+        }
+        for (NodeId peer : suspects) {
+            if (inspected.add(peer)) {
+                exchange.inspect(history, peer, pause);
             }
         }
-        return askAgain ? exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, peers) : digests;
+        return exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, Depth.RECORDS_AND_INDEXES, peers);
     }
 
     /**

@@ -180,6 +180,15 @@ final class StoreDamageTest extends StoreFixture {
     }
 
     @Test
+    void aVerificationReadsOnlyTheRecordsOfOtherMembers() throws Exception {
+        fill(2);
+        StoreFileEditor.loseRow(cluster.node(1), "entries_by_peer");
+
+        assertEquals(Set.of(cluster.node(1).id), verify(0).matching());
+        assertTrue(verifyAndRepair(1));
+    }
+
+    @Test
     void theScrubRepairsWhatNobodyReads() throws Exception {
         fill(2);
         List<String> expected = content(0);
