@@ -303,12 +303,6 @@ final class NodeCore {
                 timers::now));
         KnownSecrets secrets = new KnownSecrets(access.callBridges, context.hooks()::secrets);
         return new SupportCommands.Dependencies(
-                new ClusterQuery(cluster),
-                monitoring.watch,
-                info,
-                secrets,
-                access.callBridges,
-                services.queryExecutor,
-                timers::now);
+                new ClusterQuery(cluster), monitoring.watch, info, secrets, access.callBridges, timers::now);
     }
 }

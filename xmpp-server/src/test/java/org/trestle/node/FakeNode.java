@@ -693,7 +693,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.commands(drains, SiteDrainCommands.definitions(), new SiteDrainCommands(siteDrain));
     }
 
-    private SupportCommands.Dependencies support(Path data) {
+    SupportCommands.Dependencies support(Path data) {
         return new SupportCommands.Dependencies(
                 new ClusterQuery(cluster()),
                 watch,
@@ -715,7 +715,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                                 .flatMap(List::stream)
                                 .toList()),
                 callBridges,
-                Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));
     }
 

@@ -15,6 +15,8 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
@@ -22,9 +24,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.feature.turn.external.ExternalTurnServer.Field;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
+import org.trestle.operations.diagnostics.support.SupportCommands;
 import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.OutputFields;
+import org.trestle.runtime.console.OutputSchema;
 
 /**
  * Puts a distinctive secret in every place that holds one, and checks that the support bundle contains none of them in
@@ -66,6 +72,35 @@ final class SupportTest {
                 .json();
         int start = json.indexOf("base64,") + "base64,".length();
         return unpacked(Base64.getDecoder().decode(json.substring(start, json.indexOf('"', start))));
+    }
+
+    @Test
+    void aCommandThatWaitsDelaysNoOther() throws Exception {
+        CompletableFuture<String> secondRan = new CompletableFuture<>();
+        OutputFields<String> text = OutputFields.<String>of()
+                .with("text", OutputSchema.TEXT, each -> each)
+                .withText(each -> each);
+        CommandDispatcher collected = new CommandDispatcher(List.of(
+                ConsoleCommand.readOnly(
+                        "first",
+                        "",
+                        "waits for the second",
+                        text,
+                        request -> secondRan
+                                .completeOnTimeout("alone", 30, TimeUnit.SECONDS)
+                                .join()),
+                ConsoleCommand.readOnly("second", "", "releases the first", text, request -> {
+                    secondRan.complete("together");
+                    return "done";
+                })));
+        SupportCommands support = new SupportCommands(collected, new FakeNode(data).support(data));
+        support.start();
+
+        Map<String, String> texts =
+                bundle(new CommandDispatcher(CommandDefinition.bind(SupportCommands.definitions(), support)));
+
+        assertEquals("$ first\ntogether", texts.get("cluster/first.txt"));
+        assertEquals("$ second\ndone", texts.get("cluster/second.txt"));
     }
 
     @Test

@@ -12,9 +12,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -42,6 +44,11 @@ public final class SupportCommands implements Subsystem {
     /** The maximum number of call bridges whose connection is probed. */
     private static final int MAX_PROBES = 3;
 
+    /** The number of commands that run at once. During a fault, many of them only wait for a timeout. */
+    private static final int THREADS = 8;
+
+    private static final int MAX_QUEUED_REQUESTS = 16;
+
     /** The commands that are run on each node separately. */
     private static final List<String> PER_NODE_COMMANDS = List.of(
             "xmpp",
@@ -58,11 +65,13 @@ public final class SupportCommands implements Subsystem {
     private final CommandDispatcher commands;
     private final Dependencies dependencies;
 
+    /** The collection can wait for a silent node, so it shares no thread with the queries that other commands need. */
+    private final ExecutorService collector = BoundedExecutors.create("support-files", 1, MAX_QUEUED_REQUESTS);
+
     /**
      * The dependencies of the {@code support bundle} command.
      *
      * @param secrets supplies the secrets that the cluster stores in plaintext
-     * @param executor handles requests from other nodes
      */
     public record Dependencies(
             ClusterQuery clusterQuery,
@@ -70,7 +79,6 @@ public final class SupportCommands implements Subsystem {
             NodeInfoCollector facts,
             Supplier<List<String>> secrets,
             CallBridges callBridges,
-            Executor executor,
             InstantSource clock) {}
 
     /** @param commands the commands whose output is collected */
@@ -98,9 +106,7 @@ public final class SupportCommands implements Subsystem {
     public void start() {
         dependencies
                 .clusterQuery()
-                .register(
-                        SUBJECT,
-                        rpcRequest -> CompletableFuture.supplyAsync(this::collectLocalFiles, dependencies.executor()));
+                .register(SUBJECT, rpcRequest -> BoundedExecutors.supply(collector, this::collectLocalFiles));
     }
 
     /**
@@ -127,24 +133,24 @@ public final class SupportCommands implements Subsystem {
         AtomicFileOutputStream file =
                 request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
         request.progress("querying all nodes");
-        ClusterQuery.Replies answers = Await.done(dependencies.clusterQuery().query(SUBJECT), QUERY_TIMEOUT);
-        if (!answers.unresponsive().isEmpty()) {
-            // Retry once, because a busy node is slow the first time that it handles this request.
-            answers = Await.done(dependencies.clusterQuery().query(SUBJECT), QUERY_TIMEOUT);
-        }
+        CompletionStage<ClusterQuery.Replies> query = queryNodes();
+        // The logs come first, because the probes add lines to them.
+        Map<String, List<List<String>>> logs = Await.done(dependencies.watch().logs(), QUERY_TIMEOUT);
+        request.progress("checking the cluster; this takes a few seconds");
+        Map<String, String> outputs = runAll(clusterCommands());
+        ClusterQuery.Replies answers = Await.done(query, QUERY_TIMEOUT.multipliedBy(2));
+
         Map<String, String> texts = new LinkedHashMap<>();
         answers.rows().forEach((node, rows) -> rows.forEach(row -> texts.put(node + "/" + row.get(0), row.get(1))));
-        Await.done(dependencies.watch().logs(), QUERY_TIMEOUT)
-                .forEach((node, rows) -> texts.put(node + "/log.txt", log(rows)));
-        request.progress("checking the cluster; this takes a few seconds");
-        clusterCommands().forEach(words -> texts.put("cluster/" + file(words), CapturingTerminal.run(commands, words)));
+        logs.forEach((node, rows) -> texts.put(node + "/log.txt", log(rows)));
+        outputs.forEach((words, output) -> texts.put("cluster/" + file(words), output));
         SupportBundleWriter.write(
                 file,
                 new SupportBundleWriter.IndexHeader(
                         dependencies.clock().instant(),
                         List.copyOf(answers.rows().keySet()),
                         answers.unresponsive(),
-                        texts.getOrDefault("cluster/" + file(DOCTOR), "")),
+                        outputs.getOrDefault(DOCTOR, "")),
                 texts,
                 new SecretRedactor(dependencies.secrets().get()));
         String place = file.finish();
@@ -157,6 +163,32 @@ public final class SupportCommands implements Subsystem {
         lines.add("it contains no passwords, secrets or private keys, but it does contain addresses of "
                 + "users and hosts");
         return new CommandFileResult(lines, place);
+    }
+
+    /** Retries once, because a busy node is slow the first time that it handles this request. */
+    private CompletionStage<ClusterQuery.Replies> queryNodes() {
+        ClusterQuery nodes = dependencies.clusterQuery();
+        return nodes.query(SUBJECT)
+                .thenCompose(first -> first.unresponsive().isEmpty()
+                        ? CompletableFuture.completedFuture(first)
+                        : nodes.query(SUBJECT));
+    }
+
+    /** Returns the output of each command, in their order. */
+    private Map<String, String> runAll(List<String> selected) throws ConsoleException {
+        ExecutorService threads = BoundedExecutors.create("support-bundle", THREADS, selected.size());
+        try {
+            List<CompletableFuture<String>> running = selected.stream()
+                    .map(words -> BoundedExecutors.supply(threads, () -> CapturingTerminal.run(commands, words)))
+                    .toList();
+            Map<String, String> outputs = new LinkedHashMap<>();
+            for (int i = 0; i < selected.size(); i++) {
+                outputs.put(selected.get(i), Await.withoutTimeout(running.get(i)));
+            }
+            return outputs;
+        } finally {
+            threads.shutdownNow();
+        }
     }
 
     private static String log(List<List<String>> rows) {
