@@ -1,6 +1,8 @@
 package org.trestle.runtime.console;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,8 +32,23 @@ public final class CommandMatcher {
 
     private final List<ConsoleCommand<?>> commands;
 
+    /** The commands by their words. Of two commands with the same words, the first counts. */
+    private final Map<List<String>, ConsoleCommand<?>> byPath = new HashMap<>();
+
+    /** The words that may follow each beginning of a command. */
+    private final Map<List<String>, Set<String>> followers = new HashMap<>();
+
     public CommandMatcher(List<ConsoleCommand<?>> commands) {
         this.commands = List.copyOf(commands);
+        for (ConsoleCommand<?> command : commands) {
+            List<String> path = command.path();
+            byPath.putIfAbsent(path, command);
+            for (int i = 0; i < path.size(); i++) {
+                followers
+                        .computeIfAbsent(path.subList(0, i), first -> new TreeSet<>())
+                        .add(path.get(i));
+            }
+        }
     }
 
     /**
@@ -40,16 +57,14 @@ public final class CommandMatcher {
      */
     public @Nullable ConsoleCommand<?> find(List<String> typed) {
         ConsoleCommand<?> found = null;
-        for (ConsoleCommand<?> command : commands) {
-            List<String> path = command.path();
-            if (path.size() > typed.size() || !typed.subList(0, path.size()).equals(path)) {
-                continue;
-            }
-            boolean matches = path.size() == typed.size()
-                    || command.usage().maxArguments() > 0
-                    || next(path).isEmpty()
-                    || typed.get(path.size()).startsWith("-");
-            if (matches && (found == null || path.size() > found.path().size())) {
+        for (int size = 1; size <= typed.size() && followers.containsKey(typed.subList(0, size - 1)); size++) {
+            List<String> path = typed.subList(0, size);
+            ConsoleCommand<?> command = byPath.get(path);
+            if (command != null
+                    && (size == typed.size()
+                            || command.usage().maxArguments() > 0
+                            || next(path).isEmpty()
+                            || typed.get(size).startsWith("-"))) {
                 found = command;
             }
         }
@@ -210,14 +225,7 @@ public final class CommandMatcher {
 
     /** Returns the command words that may follow these words. */
     public Set<String> next(List<String> words) {
-        Set<String> next = new TreeSet<>();
-        for (ConsoleCommand<?> command : commands) {
-            List<String> path = command.path();
-            if (path.size() > words.size() && path.subList(0, words.size()).equals(words)) {
-                next.add(path.get(words.size()));
-            }
-        }
-        return next;
+        return Collections.unmodifiableSet(followers.getOrDefault(words, Set.of()));
     }
 
     /** Returns all commands whose names begin with these words. */
