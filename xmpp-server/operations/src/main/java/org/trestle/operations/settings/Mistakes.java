@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import org.trestle.base.error.CategorizedFailure;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -46,17 +47,17 @@ final class Mistakes {
         return count;
     }
 
-    /** Runs a check, and records its refusal. */
-    void check(int line, String setting, Check check) throws IOException {
+    /** Runs a check, and records its refusal. Only then is the setting's name computed, which costs more than most checks. */
+    void check(int line, Supplier<String> setting, Check check) throws IOException {
         try {
             check.run();
         } catch (ConsoleException | IllegalArgumentException refused) {
-            add(line, setting, String.valueOf(refused.getMessage()));
+            add(line, setting.get(), String.valueOf(refused.getMessage()));
         } catch (RuntimeException failure) {
             if (!(failure instanceof CategorizedFailure refused)) {
                 throw failure;
             }
-            add(line, setting, refused.operatorMessage());
+            add(line, setting.get(), refused.operatorMessage());
         }
     }
 

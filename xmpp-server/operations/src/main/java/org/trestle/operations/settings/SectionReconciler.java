@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.SettingType;
@@ -29,6 +31,7 @@ final class SectionReconciler<T> {
     private final Reconciler file;
     private final SettingsSection<T> section;
     private final List<CommandTemplate> templates;
+    private final Map<Action, Set<String>> fieldsByAction;
 
     /** Null if the file omits the section, which {@code --prune} then leaves alone. */
     private final @Nullable DeclaredSection declared;
@@ -47,6 +50,10 @@ final class SectionReconciler<T> {
         this.file = file;
         this.section = section;
         this.templates = CommandTemplate.of(section, commands);
+        this.fieldsByAction = templates.stream()
+                .collect(Collectors.groupingBy(
+                        CommandTemplate::action,
+                        Collectors.flatMapping(template -> template.fields().stream(), Collectors.toSet())));
         this.declared = declared;
         this.entries = declared == null ? Map.of() : declared.entries();
     }
@@ -56,9 +63,7 @@ final class SectionReconciler<T> {
     }
 
     boolean has(Action action, String field) {
-        return templates.stream()
-                .anyMatch(template ->
-                        template.action() == action && template.fields().contains(field));
+        return fieldsByAction.getOrDefault(action, Set.of()).contains(field);
     }
 
     /** Discards what has been read from the cluster. */
@@ -193,7 +198,7 @@ final class SectionReconciler<T> {
         for (String name : removedNames()) {
             mistakes.check(
                     line(),
-                    SettingsFileWriter.path(section, name),
+                    () -> SettingsFileWriter.path(section, name),
                     () -> section.removalCheck().check(compare(name)));
         }
         for (String name : writtenNames()) {
@@ -204,14 +209,14 @@ final class SectionReconciler<T> {
             }
             SettingChange change = comparison.change();
             Set<String> differing = change == null ? Set.of() : change.fields().keySet();
-            String path = SettingsFileWriter.path(section, entry.name());
+            Supplier<String> path = () -> SettingsFileWriter.path(section, entry.name());
             int before = mistakes.count();
             if (change != null) {
                 mistakes.check(entry.line(), path, () -> requireTargets(section.keyType(), List.of(entry.name())));
             }
             for (Field<T> field : section.fields().values()) {
                 int line = entry.lineOf(field.name());
-                mistakes.check(line, SettingsFileWriter.path(section, entry.name(), field.name()), () -> {
+                mistakes.check(line, () -> SettingsFileWriter.path(section, entry.name(), field.name()), () -> {
                     checkField(entry, comparison, field, differing);
                     String value = field.type().is(Trait.UNIQUE) ? comparison.text(field.name()) : "";
                     Integer other =
@@ -251,11 +256,11 @@ final class SectionReconciler<T> {
                 && !entry.values().containsKey(name)) {
             throw new ConsoleException("a new entry needs this field");
         }
-        List<CommandTemplate> called = templates.stream()
-                .filter(template -> template.fields().contains(name) && comparison.calls(template, differing))
-                .toList();
         if (comparison.isWithheld(name)
-                && called.stream().anyMatch(template -> EntryComparison.passes(template, name, differing))) {
+                && templates.stream()
+                        .anyMatch(template -> template.fields().contains(name)
+                                && comparison.calls(template, differing)
+                                && EntryComparison.passes(template, name, differing))) {
             throw new ConsoleException(
                     "a change of this entry needs this field again" + (unread == null ? "" : ", but " + unread));
         }

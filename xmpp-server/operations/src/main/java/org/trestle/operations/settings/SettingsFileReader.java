@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingType.Trait;
 import org.trestle.admin.capability.SettingsSection;
@@ -95,7 +96,7 @@ final class SettingsFileReader {
         } else if (section.shape() == Shape.NAMED) {
             for (Map.Entry<String, HoconValue> member : value.members().entrySet()) {
                 HoconValue fields = member.getValue();
-                mistakes.check(fields.line(), SettingsFileWriter.path(section, member.getKey()), () -> {
+                mistakes.check(fields.line(), () -> SettingsFileWriter.path(section, member.getKey()), () -> {
                     if (!fields.isSection() || member.getKey().isBlank()) {
                         throw new ConsoleException("expected a name, followed by its fields in braces");
                     }
@@ -120,11 +121,11 @@ final class SettingsFileReader {
         for (Map.Entry<String, HoconValue> member : members.entrySet()) {
             Field<?> field = section.fields().get(member.getKey());
             HoconValue value = member.getValue();
-            String path = SettingsFileWriter.path(section, name, member.getKey());
+            Supplier<String> path = () -> SettingsFileWriter.path(section, name, member.getKey());
             if (field == null) {
                 mistakes.add(
                         value.line(),
-                        path,
+                        path.get(),
                         unknown(
                                 member.getKey(),
                                 section.fields().keySet(),
@@ -141,7 +142,7 @@ final class SettingsFileReader {
         return entry;
     }
 
-    private void readField(DeclaredEntry entry, Field<?> field, HoconValue value, String path)
+    private void readField(DeclaredEntry entry, Field<?> field, HoconValue value, Supplier<String> path)
             throws ConsoleException, IOException {
         SettingType type = field.type();
         if (value.isSection() && type.is(Trait.REFERENCE)) {

@@ -16,6 +16,7 @@ import java.io.File;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -123,14 +124,17 @@ public final class HoconValue {
                 result.items.add(of(item, Written.UNKNOWN, tags, file));
             }
         } else if (value instanceof ConfigObject section) {
-            for (Map.Entry<String, ConfigValue> member :
-                    section.entrySet().stream().sorted(BY_LINE).toList()) {
+            // The library's entrySet() hashes every value with all that it contains.
+            List<Map.Entry<String, ConfigValue>> members = new ArrayList<>();
+            section.keySet().forEach(key -> members.add(Map.entry(key, section.get(key))));
+            members.sort(BY_LINE);
+            for (Map.Entry<String, ConfigValue> member : members) {
                 String key = member.getKey();
                 HoconValue inner = of(member.getValue(), tags.getOrDefault(key, Written.UNKNOWN), tags, file);
                 inner.requireDecoded(key, file);
                 result.members.put(key, inner);
             }
-            if (section.keySet().stream().anyMatch(tags::containsKey)) {
+            if (!Collections.disjoint(tags.keySet(), section.keySet())) {
                 return result.onlyValue(tags.keySet(), file);
             }
         }
@@ -195,9 +199,11 @@ public final class HoconValue {
 
     /** Returns a text, flag or number as it was written, with any leading zeros. It is empty for other values, and for null. */
     public String text() {
-        return isSection() || isList() || value.unwrapped() == null
-                ? ""
-                : value.atKey("value").getString("value");
+        return switch (value.valueType()) {
+            case OBJECT, LIST, NULL -> "";
+            case STRING, BOOLEAN -> value.unwrapped().toString();
+            case NUMBER -> value.atKey("value").getString("value");
+        };
     }
 
     /**
