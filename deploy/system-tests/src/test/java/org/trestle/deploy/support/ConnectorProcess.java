@@ -81,6 +81,7 @@ public final class ConnectorProcess implements AutoCloseable {
     /** @param wrapper the command prefix that selects the machine */
     public void start(List<String> wrapper) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
+        command.addAll(NodeProcess.RESTORE_SIGHUP);
         command.addAll(
                 List.of(distribution.resolve("bin/trestle").toString(), "connector", "--config", config().toString()));
         process = new ProcessBuilder(command)
