@@ -4,7 +4,7 @@
 
   <groupId>org.trestle</groupId>
   <artifactId>trestle</artifactId>
-  <version>1.7.0</version>
+  <version>1.8.0</version>
   <packaging>pom</packaging>
 
   <name>Trestle</name>
