@@ -25,15 +25,15 @@
   any_errors_fatal: true
   tasks:
     # The releases before 1.0.0 report no version.
-    - name: Refuse a rolling upgrade below feature level 12
+    - name: Refuse a rolling upgrade below feature level 13
       ansible.builtin.fail:
         msg: >-
-          Nothing was changed: a rolling upgrade to this release needs feature level 12, and this cluster is below it.
-          Either run 1.6.0 on every node, and remove the members that do not return, until "xmpp cluster status" shows that level.
+          Nothing was changed: a rolling upgrade to this release needs feature level 13, and this cluster is below it.
+          Either run 1.7.0 on every node, and remove the members that do not return, until "xmpp cluster status" shows that level.
           Or take a backup, run "systemctl stop trestle" on all machines, and run the playbook again.
       when:
         - works.stdout is search('Quorum. [0-9]+ of [2-9] up')
-        - works.stdout is search('Feature level. ([1-9]|1[01])[^0-9]|Version of .* 1[.][0-5][.]') or 'Version of' not in works.stdout
+        - works.stdout is search('Feature level. ([1-9]|1[0-2])[^0-9]|Version of .* 1[.][0-6][.]') or 'Version of' not in works.stdout
 
     - ansible.builtin.include_tasks: tasks/node.yml
       when: works.rc != 0

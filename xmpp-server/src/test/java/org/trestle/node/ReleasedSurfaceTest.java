@@ -30,7 +30,7 @@ import org.trestle.runtime.shell.CommandLineInvocation;
 
 /**
  * Every command, argument, flag, {@code --json} field and option of the last release still exists. The file
- * {@code released/surface-3ddceef5.txt} lists one item per line. Routes and metrics need a
+ * {@code released/surface-35189b70.txt} lists one item per line. Routes and metrics need a
  * running node, so {@code ReleasedDataIT} checks those.
  */
 final class ReleasedSurfaceTest {
@@ -50,7 +50,7 @@ final class ReleasedSurfaceTest {
 
     private static List<String> released(String kind) throws IOException {
         try (InputStream file = Objects.requireNonNull(
-                ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-3ddceef5.txt"))) {
+                ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-35189b70.txt"))) {
             List<String> items = new String(file.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(kind + " "))

@@ -71,17 +71,20 @@ public interface Cluster {
     /** Every member delivers the offline messages that wait on disk. */
     int LEVEL_OFFLINE_OVERFLOW = LEVEL_DIRECT_BRIDGES;
 
+    /** The first feature level at which all members understand the frames and row encodings of release 1.8.0. */
+    int LEVEL_AGREED_CALLS = 14;
+
     /** The feature level that this release supports. */
-    int CURRENT_LEVEL = LEVEL_DIRECT_BRIDGES;
+    int CURRENT_LEVEL = LEVEL_AGREED_CALLS;
 
     /**
      * The feature level of the previous release, which is the oldest one that forms a cluster with this one. A node serves
      * only at this level or a higher one.
      */
-    int OLDEST_LEVEL = LEVEL_CONFIRMED_RECORDS;
+    int OLDEST_LEVEL = LEVEL_DIRECT_BRIDGES;
 
     /** The version of the previous release, for operator messages. */
-    String PREVIOUS_RELEASE = "1.6.0";
+    String PREVIOUS_RELEASE = "1.7.0";
 
     NodeId self();
 

@@ -147,7 +147,7 @@ final class GreetingTest {
         }
     }
 
-    /** The peers are of 1.3.0, and of 1.4.0, 1.5.0 and 1.6.0 at the level before their own and at their own. */
+    /** The peers are of 1.3.0, and of 1.4.0 to 1.7.0 at the level before their own and at their own. */
     @ParameterizedTest
     @CsvSource({
         "2, 2, BELOW_OLDEST_LEVEL",
@@ -156,7 +156,9 @@ final class GreetingTest {
         "11, 10, BELOW_OLDEST_LEVEL",
         "11, 11, BELOW_OLDEST_LEVEL",
         "12, 11, BELOW_OLDEST_LEVEL",
-        "12, 12, OLDEST_LEVEL_REACHED"
+        "12, 12, BELOW_OLDEST_LEVEL",
+        "13, 12, BELOW_OLDEST_LEVEL",
+        "13, 13, OLDEST_LEVEL_REACHED"
     })
     void aProbeLearnsTheLevelOfAnEarlierRelease(int newest, int oldest, FeatureLevelProbe.Result expected)
             throws Exception {

@@ -25,18 +25,18 @@ final class PackageUpgradeCheckTest {
     /** @param members the versions that the node reports, where "none" is a member without one; null if it does not answer */
     @ParameterizedTest
     @CsvSource({
-        "1.6.0-1, 1.6.0 1.7.0 none, 12, true, false",
+        "1.7.0-1, 1.7.0 1.8.0 none, 13, true, false",
+        "1.7.0-1, 1.7.0 1.7.0 none, 12, true, true",
+        "1.7.0-1, 1.7.0 1.7.0 1.6.0, 12, true, true",
+        "1.7.0-1, 1.7.0 1.7.0 1.7.0, null, true, false",
+        "1.6.0-1, 1.6.0 1.6.0 1.6.0, null, true, true",
         "1.6.0-1, 1.6.0 1.6.0 none, 11, true, true",
-        "1.6.0-1, 1.6.0 1.6.0 1.5.0, 11, true, true",
-        "1.6.0-1, 1.6.0 1.6.0 1.6.0, null, true, false",
         "1.5.0-1, 1.5.0 1.5.0 1.5.0, null, true, true",
-        "1.5.0-1, 1.5.0 1.5.0 none, 10, true, true",
-        "1.4.0-1, 1.4.0 1.4.0 1.4.0, null, true, true",
         "0.1.0~SNAPSHOT, none none none, null, true, true",
-        "1.5.0-1, 1.5.0, 11, true, false",
-        "1.5.0-1, , , false, false",
-        "1.5.0-1, , , true, true",
-        "1.6.0-1, , , true, false"
+        "1.6.0-1, 1.6.0, 12, true, false",
+        "1.6.0-1, , , false, false",
+        "1.6.0-1, , , true, true",
+        "1.7.0-1, , , true, false"
     })
     void refusesOnlyWhileAnOlderClusterRuns(
             String installed, String members, String level, boolean isActive, boolean isRefused) throws Exception {
@@ -53,7 +53,7 @@ final class PackageUpgradeCheckTest {
                 installed);
 
         assertEquals(isRefused ? 1 : 0, result.exit(), result.text());
-        assertEquals(isRefused, result.text().contains("needs feature level 12"), result.text());
+        assertEquals(isRefused, result.text().contains("needs feature level 13"), result.text());
         assertEquals(isRefused, result.text().contains("\"systemctl stop trestle\" on all nodes"), result.text());
     }
 
@@ -63,7 +63,7 @@ final class PackageUpgradeCheckTest {
                 .collect(Collectors.joining(
                         ",",
                         "{\"self\":\"a1\",\"peers\":[",
-                        "],\"featureLevel\":" + level + ",\"supportedFeatureLevel\":12}"));
+                        "],\"featureLevel\":" + level + ",\"supportedFeatureLevel\":13}"));
     }
 
     private void program(String name, String script) throws IOException {

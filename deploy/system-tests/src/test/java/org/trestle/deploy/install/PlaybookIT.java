@@ -129,14 +129,14 @@ final class PlaybookIT {
     @Test
     @Tag("extended")
     void anOlderClusterIsUpgradedOnlyAfterAllNodesHaveStopped() throws Exception {
-        form(ReleasedBuild.V1_5_0);
+        form(ReleasedBuild.V1_6_0);
         List<String> processes = processes();
 
         assertContains("run the playbook again", example.runExpecting(TASK_FAILED, debian));
         machines.copy(1, debian);
         assertContains("Nothing was changed", machines.run(1, "! dpkg -i " + debian.getFileName()));
         assertEquals(processes, processes());
-        assertAllRun("1.5.0");
+        assertAllRun("1.6.0");
 
         onAll("systemctl stop trestle");
         example.run(debian);

@@ -179,27 +179,27 @@ final class ChartTest {
 
     @Test
     void refusesToReplaceThePodsOfAReleaseBeforeThePreviousOneWhileTheyRun() throws Exception {
-        assertUpgradeIsRefused("1.5.0", "trestle:own", 3, "replicas: 3");
-        assertUpgradeIsRefused("1.6.0", "trestle:1.5.0", 3, "replicas: 3");
+        assertUpgradeIsRefused("1.6.0", "trestle:own", 3, "replicas: 3");
+        assertUpgradeIsRefused("1.7.0", "trestle:1.6.0", 3, "replicas: 3");
         assertUpgradeIsRefused("", "trestle:own", 0, "replicas: 2");
 
-        renderUpgrade("1.6.0", "trestle:1.6.0", 3, "replicas: 3, currentRevision: b, updateRevision: b");
-        renderUpgrade("1.5.0", "trestle:1.5.0", 0, "");
-        renderUpgrade("1.5.0", "trestle:1.5.0", 1, "replicas: 1");
+        renderUpgrade("1.7.0", "trestle:1.7.0", 3, "replicas: 3, currentRevision: b, updateRevision: b");
+        renderUpgrade("1.6.0", "trestle:1.6.0", 0, "");
+        renderUpgrade("1.6.0", "trestle:1.6.0", 1, "replicas: 1");
     }
 
     @Test
     void refusesToFollowAnUnfinishedRolloutOfThePreviousRelease() throws Exception {
         String unfinished = "replicas: 3, currentRevision: a, updateRevision: b";
-        assertUpgradeIsRefused("1.6.0", "trestle:1.6.0", 3, unfinished);
+        assertUpgradeIsRefused("1.7.0", "trestle:1.7.0", 3, unfinished);
 
-        renderUpgrade("1.7.0", "trestle:1.7.0", 3, unfinished);
+        renderUpgrade("1.8.0", "trestle:1.8.0", 3, unfinished);
     }
 
     private void assertUpgradeIsRefused(String chart, String image, int replicas, String status) {
         String refusal = assertThrows(IOException.class, () -> renderUpgrade(chart, image, replicas, status))
                 .getMessage();
-        assertTrue(refusal.contains("needs feature level 12"), refusal);
+        assertTrue(refusal.contains("needs feature level 13"), refusal);
         assertTrue(refusal.contains("kubectl scale statefulset calls --namespace conferencing --replicas=0"), refusal);
     }
 

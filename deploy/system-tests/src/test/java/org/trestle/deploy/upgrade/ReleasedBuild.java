@@ -19,10 +19,10 @@ import org.trestle.testing.SkipPolicy;
  * packages in {@code ~/.cache/trestle-released-builds}; concurrent tests wait for the first one to finish a build.
  */
 public enum ReleasedBuild {
-    V1_5_0("97ecffbd"),
-    V1_6_0("3ddceef5");
+    V1_6_0("3ddceef5"),
+    V1_7_0("35189b70");
 
-    public static final ReleasedBuild LAST = V1_6_0;
+    public static final ReleasedBuild LAST = V1_7_0;
 
     private final String commit;
 

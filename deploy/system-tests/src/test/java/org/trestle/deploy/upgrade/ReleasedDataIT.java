@@ -58,10 +58,10 @@ final class ReleasedDataIT {
     /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
 
-    /** Shortly before the invitations in the data of feature levels 6 to 12 expire. */
+    /** Shortly before the invitations in the data of feature levels 6 to 13 expire. */
     private static final Instant INVITATION_EXPIRY = Instant.parse("2027-01-27T00:00:00Z");
 
-    private static final String LAST_RELEASE = "3ddceef5";
+    private static final String LAST_RELEASE = "35189b70";
     private static final Path SURFACE =
             Path.of("../xmpp-server/src/test/resources/released/surface-" + LAST_RELEASE + ".txt");
 
@@ -184,14 +184,14 @@ final class ReleasedDataIT {
         hasTheSettingsOfLevelFour(nodes.get(2));
     }
 
-    /** The third member has never run 1.6.0, so the others stay at level 11. */
+    /** The third member has never run 1.7.0, so the others stay at level 12. */
     @Test
     @Tag("release")
-    void aRunningClusterAtFeatureLevelElevenIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
-        unpackCluster("data-97ecffbd.tar.gz");
+    void aRunningClusterAtFeatureLevelTwelveIsRefusedAndAStoppedOneIsUpgraded() throws Exception {
+        unpackCluster("data-3ddceef5.tar.gz");
         List<NodeProcess> running = List.copyOf(nodes.subList(0, 2));
         NodeProcess first = running.get(0);
-        Path earlier = ReleasedBuild.V1_6_0.distribution();
+        Path earlier = ReleasedBuild.V1_7_0.distribution();
         running.forEach(node -> node.useDistribution(earlier));
         start(running);
 
@@ -204,7 +204,7 @@ final class ReleasedDataIT {
                 first.command("xmpp", "cluster", "invite").replaceAll("(?s).*?(xmpp cluster join \\S+ \\S+).*", "$1");
         String refusal = assertThrows(AssertionError.class, () -> newcomer.command(join.split(" ")))
                 .getMessage();
-        assertContains(refusal, "needs feature level 12");
+        assertContains(refusal, "needs feature level 13");
         assertContains(refusal, "this node runs stand-alone as before");
         assertOutputContains(first, "xmpp cluster status", "2 of 3 up");
         newcomer.kill();
@@ -214,7 +214,7 @@ final class ReleasedDataIT {
         first.useDistribution(NodeProcess.DISTRIBUTION);
         first.start();
         first.awaitLogged(
-                "needs feature level 12, but an earlier release runs below that level on node2", Await.TIMEOUT);
+                "needs feature level 13, but an earlier release runs below that level on node2", Await.TIMEOUT);
         first.kill();
         assertEquals(files, checksums(first));
 
@@ -222,7 +222,7 @@ final class ReleasedDataIT {
         running.get(1).useDistribution(NodeProcess.DISTRIBUTION);
         start(running);
         assertOutputContains(first, "xmpp cluster status", "Feature level: " + Cluster.OLDEST_LEVEL + ";");
-        hasTheSettingsOfLevelEleven(first);
+        hasTheSettingsOfLevelTwelve(first);
     }
 
     private static String checksums(NodeProcess node) throws Exception {

@@ -240,13 +240,13 @@ final class UpgradeIT {
     @Test
     @Tag("extended")
     void anOlderClusterRefusesARollingUpgradeAndKeepsItsDataInARestartOfAllNodes() throws Exception {
-        ReleasedBuild release = ReleasedBuild.V1_5_0;
+        ReleasedBuild release = ReleasedBuild.V1_6_0;
         form(release.distribution());
 
         cluster.node(1).stop();
         cluster.node(1).useDistribution(NodeProcess.DISTRIBUTION);
         cluster.node(1).start();
-        cluster.node(1).awaitLogged("a rolling upgrade to this release needs feature level 12", Await.TIMEOUT);
+        cluster.node(1).awaitLogged("a rolling upgrade to this release needs feature level 13", Await.TIMEOUT);
         cluster.node(1).kill();
         // The older majority still commits changes and delivers messages.
         cluster.leader();
