@@ -11,11 +11,17 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.Precondition;
+import org.trestle.cluster.api.RowFilter;
 import org.trestle.cluster.log.LaterReleaseException;
 import org.trestle.cluster.sim.Gen;
 import org.trestle.cluster.sim.Property;
@@ -47,7 +53,61 @@ final class CommandCodecTest {
             new Command.NodeGone(A),
             new Command.BindFree(new Command.Bind(A, 5, "alice@x", "phone", "s2", new byte[] {1}), "s1"),
             new Command.WriteStaged("a", 300),
-            new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), TestMachine.B, true));
+            new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), TestMachine.B, true),
+            new Command.Move(A, 6, "alice@x", "phone", "s1"),
+            new Command.WriteStagedInEpoch(A, 7, new Command.WriteStaged("a", 2)),
+            new Command.WriteRecords(
+                    new Command.Write(new Change(List.of(), List.of(utf8("r")), 8, List.of())),
+                    new byte[LatestStoreWritePosition.SEED_BYTES]),
+            new Command.Write(new Change(
+                    List.of(),
+                    List.of(),
+                    0,
+                    List.of(
+                            new Precondition.Version("t", "k", 1),
+                            new Precondition.Exists("t", "k"),
+                            new Precondition.NumberReached("t", "k", 2),
+                            new Precondition.Count("t", "k", RowFilter.ALL, 3, 4),
+                            new Precondition.Count("t", "k", new RowFilter.FieldPrefix(5, "f"), 3, 4),
+                            new Precondition.Range("t", "k", new RowFilter.SimilarKey("s"), 6, 7),
+                            new Precondition.Range("t", "k", new RowFilter.TextField("x"), 6, 7)))));
+
+    /** The expected bytes were written by release 1.7.0. */
+    @Test
+    void theEncodingNeverChanges() {
+        assertEquals(
+                Set.of(Command.class.getPermittedSubclasses()),
+                ONE_OF_EACH.stream().map(Object::getClass).collect(Collectors.toSet()));
+        assertEquals(
+                """
+                01010305757365727305616c6963650100036b657905757365727303626f62ad02010873657474696e677306c3bcf09f9982\
+                000000
+                010200000000000000a10507616c69636540780570686f6e65027331020102
+                010300000000000000a180808080802007616c69636540780570686f6e6502733100
+                010407616c69636540780570686f6e65027331
+                010500000000000000a105056362312e78026331
+                0106056362312e78026331
+                0118056362312e78026331
+                010700000000000000a1056e6f6465310831302e302e302e31aa290831302e302e302e31e628
+                011100000000000000a1056e6f6465310831302e302e302e31aa290831302e302e302e31e628
+                011000000000000000a1050105757365727305616c6963650000036b6579
+                011700000000000000a10507616c69636540780273310105757365727305616c6963650000036b6579
+                010800000000000000a105
+                010900000000000000a1
+                010a00000000000000a10507616c69636540780570686f6e650273320101027331
+                010b0161ac02
+                010d00000000000000a10507616c69636540780570686f6e6502733100000000000000b201
+                010c00000000000000a10607616c69636540780570686f6e65027331
+                011600000000000000a107016102
+                0114010020000000000000000000000000000000000000000000000000000000000000000008010172
+                0101ff7f070174016b01010174016b020174016b05000000020174016b030003040174016b030105016603040174016b0402\
+                017306070174016b04030178060700
+                """,
+                ONE_OF_EACH.stream()
+                        .map(CommandCodec::encode)
+                        .map(bytes -> HexFormat.of().formatHex(bytes) + "\n")
+                        .collect(Collectors.joining()));
+    }
 
     @Test
     void everyCommandSurvivesARoundTrip() throws IOException {

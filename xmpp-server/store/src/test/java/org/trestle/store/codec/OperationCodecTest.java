@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.trestle.store.ArchiveEntry;
@@ -38,17 +39,25 @@ final class OperationCodecTest {
                             new StoreOperation.Listing(ENTRY, "i"),
                             new StoreOperation.Listing(new ArchiveEntry(new ArchiveIdentifier("p", "n"), "o"), "j")),
                     3,
-                    PAYLOAD));
+                    PAYLOAD),
+            new StoreOperation.Evict(4, 5));
 
     @Test
     void theStoredFormNeverChanges() {
         assertEquals(
                 "0101016f016e017001ff 02016f016e01700169ac0201ff 03016f016e016901ff 04016f016e0169 05016f016e0102 0603 "
-                        + "07016f02c3a901ff 08016f016b01 09016f 0a 0b017401ff 0d02016f016e017001690170016e016f016a0301ff",
+                        + "07016f02c3a901ff 08016f016b01 09016f 0a 0b017401ff 0d02016f016e017001690170016e016f016a0301ff 0c0405",
                 ALL.stream()
                         .map(OperationCodec::encode)
                         .map(HexFormat.of()::formatHex)
                         .collect(Collectors.joining(" ")));
+    }
+
+    @Test
+    void everyKindOfOperationHasASample() {
+        assertEquals(
+                Set.of(StoreOperation.class.getPermittedSubclasses()),
+                ALL.stream().map(Object::getClass).collect(Collectors.toSet()));
     }
 
     @Test
