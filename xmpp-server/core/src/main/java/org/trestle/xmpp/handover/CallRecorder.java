@@ -222,21 +222,30 @@ public final class CallRecorder {
         if (visit != null) {
             String at = BridgeInstances.idOf(sender.sessionId());
             committed = records.update(from.bare(), record -> EmptyRoomRestoration.onAnswer(record, visit, stanza, at));
-        } else if (stanza instanceof Presence presence) {
-            String at = instances.idAt(from, sender.sessionId());
-            isRouted = !confirmsEarlierDeparture(presence, from, user, at);
-            committed = isRouted ? onPresence(presence, from, user, at) : null;
-        } else if (stanza instanceof Iq iq && !iq.isRequest() && from.resource() == null) {
-            isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
-            CallRecord asked = iq.id().startsWith(MemberCheck.ID) ? records.findWithoutSeats(from) : null;
-            boolean isAccepted = asked == null ? !iq.isError() : MemberCheck.isSuccess(iq, asked.settings());
-            committed = onResponse(iq.id(), isAccepted, from, user, sender.sessionId());
-        } else if (stanza instanceof Message message && from.resource() == null) {
-            Element announcement = Muc.announcementOf(message);
-            String at = BridgeInstances.idOf(sender.sessionId());
-            committed = announcement == null
-                    ? null
-                    : records.update(from, record -> record.onAnnouncement(announcement, user, at));
+        } else {
+            switch (stanza) {
+                case Presence presence -> {
+                    String at = instances.idAt(from, sender.sessionId());
+                    isRouted = !confirmsEarlierDeparture(presence, from, user, at);
+                    committed = isRouted ? onPresence(presence, from, user, at) : null;
+                }
+                case Iq iq
+                when !iq.isRequest() && from.resource() == null -> {
+                    isRouted = !iq.id().startsWith(CallReplay.ID_PREFIX);
+                    CallRecord asked = iq.id().startsWith(MemberCheck.ID) ? records.findWithoutSeats(from) : null;
+                    boolean isAccepted = asked == null ? !iq.isError() : MemberCheck.isSuccess(iq, asked.settings());
+                    committed = onResponse(iq.id(), isAccepted, from, user, sender.sessionId());
+                }
+                case Message message
+                when from.resource() == null -> {
+                    Element announcement = Muc.announcementOf(message);
+                    String at = BridgeInstances.idOf(sender.sessionId());
+                    committed = announcement == null
+                            ? null
+                            : records.update(from, record -> record.onAnnouncement(announcement, user, at));
+                }
+                case Iq _, Message _ -> {}
+            }
         }
         deferAck(sender, committed);
         if (isRouted) {

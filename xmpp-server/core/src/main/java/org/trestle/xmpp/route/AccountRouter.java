@@ -55,12 +55,10 @@ final class AccountRouter {
 
     /** @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it */
     void route(Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
-        if (to instanceof FullJid full) {
-            routeToFullJid(full, envelope, excludedEndpoint);
-        } else if (to instanceof BareJid account) {
-            routeToAccount(account, envelope, excludedEndpoint);
-        } else {
-            routeToServer((DomainJid) to, envelope);
+        switch (to) {
+            case FullJid full -> routeToFullJid(full, envelope, excludedEndpoint);
+            case BareJid account -> routeToAccount(account, envelope, excludedEndpoint);
+            case DomainJid domain -> routeToServer(domain, envelope);
         }
     }
 
@@ -137,17 +135,17 @@ final class AccountRouter {
     /** Handles a stanza addressed to the server itself (RFC 6121 8.3 and 8.4). */
     private void routeToServer(DomainJid to, Envelope envelope) {
         Stanza stanza = envelope.stanza();
-        if (stanza instanceof Iq iq && (to.resource() == null || !iq.isRequest())) {
-            meters.count(RouteOutcome.SERVED);
-            services.server(iq, envelope.source());
-        } else if (stanza instanceof Message message
-                && envelope.source() instanceof Endpoint sender
-                && services.serverMessage(message, sender)) {
-            meters.count(RouteOutcome.SERVED);
-        } else if (stanza instanceof Presence) {
-            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
-        } else {
-            bounces.bounce(envelope, StanzaBouncer.SERVICE_UNAVAILABLE);
+        switch (stanza) {
+            case Iq iq
+            when (to.resource() == null || !iq.isRequest()) -> {
+                meters.count(RouteOutcome.SERVED);
+                services.server(iq, envelope.source());
+            }
+            case Message message
+            when envelope.source() instanceof Endpoint sender && services.serverMessage(message, sender) ->
+                meters.count(RouteOutcome.SERVED);
+            case Presence _ -> meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
+            case Iq _, Message _ -> bounces.bounce(envelope, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
     }
 

@@ -104,29 +104,35 @@ final class FrameDispatcher {
             meters.dropped(StanzaDropReason.FRAME);
             return;
         }
-        if (frame instanceof Frame.Receipts receipts) {
-            components.onReceipts(receipts);
-        } else if (frame instanceof Frame.Refusal refusal) {
-            components.onRefusal(refusal);
-        } else if (frame instanceof Frame.ConnectionClosed closed) {
-            components.onConnectionClosed(closed.connection());
-        } else if (frame instanceof Frame.ComponentDisconnected disconnected) {
-            components.onRemoteDisconnect(disconnected.domain());
-        } else if (senderLost) {
+        if (senderLost && !concernsComponentQueue(frame)) {
             meters.dropped(StanzaDropReason.FRAME);
-        } else if (frame instanceof Frame.RoutedStanza routed) {
-            receiveStanza(node, routed, null);
-        } else if (frame instanceof Frame.Tracked tracked) {
-            receiveStanza(node, tracked.routed(), components.receipt(node, tracked));
-        } else if (frame instanceof Frame.FlowControl flow) {
-            flow(node, flow);
-        } else if (frame instanceof Frame.PresenceSeen seen) {
-            presenceTracker.seen(seen);
-        } else if (frame instanceof Frame.Broadcast broadcast) {
-            broadcaster.receive(node, broadcast);
-        } else if (frame instanceof Frame.BroadcastRequest request) {
-            broadcaster.repeat(node, request.session());
+            return;
         }
+        switch (frame) {
+            case Frame.RoutedStanza routed -> receiveStanza(node, routed, null);
+            case Frame.Tracked tracked -> receiveStanza(node, tracked.routed(), components.receipt(node, tracked));
+            case Frame.Receipts receipts -> components.onReceipts(receipts);
+            case Frame.Refusal refusal -> components.onRefusal(refusal);
+            case Frame.ConnectionClosed closed -> components.onConnectionClosed(closed.connection());
+            case Frame.ComponentDisconnected disconnected -> components.onRemoteDisconnect(disconnected.domain());
+            case Frame.FlowControl flow -> flow(node, flow);
+            case Frame.PresenceSeen seen -> presenceTracker.seen(seen);
+            case Frame.Broadcast broadcast -> broadcaster.receive(node, broadcast);
+            case Frame.BroadcastRequest request -> broadcaster.repeat(node, request.session());
+        }
+    }
+
+    /** Returns whether a frame reports on a component's stanzas or connections, which stays true when its sender is lost. */
+    private static boolean concernsComponentQueue(Frame frame) {
+        return switch (frame) {
+            case Frame.Receipts _, Frame.Refusal _, Frame.ConnectionClosed _, Frame.ComponentDisconnected _ -> true;
+            case Frame.RoutedStanza _,
+                    Frame.Tracked _,
+                    Frame.FlowControl _,
+                    Frame.PresenceSeen _,
+                    Frame.Broadcast _,
+                    Frame.BroadcastRequest _ -> false;
+        };
     }
 
     private void receiveStanza(NodeId node, Frame.RoutedStanza routed, @Nullable DeliveryReceipt receipt) {

@@ -15,24 +15,25 @@ public final class InboundStanzaParser {
     /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
     @Nullable
     public static Stanza read(StreamLifecycleHandler stream, StanzaReader reader, Token.Child child) {
-        StanzaParseResult reading = reader.read(child);
-        if (reading instanceof StanzaParseResult.Valid valid) {
-            stream.count(Event.STANZA_RECEIVED);
-            return valid.stanza();
-        }
-        if (reading instanceof StanzaParseResult.Refused refused) {
-            stream.count(Event.STANZA_REFUSED);
-            StreamListener current = stream.listener();
-            if (current != null) {
-                current.answered(refused.reply());
-            } else {
-                stream.answer(refused.reply());
+        switch (reader.read(child)) {
+            case StanzaParseResult.Valid valid -> {
+                stream.count(Event.STANZA_RECEIVED);
+                return valid.stanza();
             }
-        } else if (reading instanceof StanzaParseResult.BadSender) {
-            stream.close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a valid JID"));
-        } else {
-            stream.close(
-                    StreamError.of(Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza"));
+            case StanzaParseResult.Refused refused -> {
+                stream.count(Event.STANZA_REFUSED);
+                StreamListener current = stream.listener();
+                if (current != null) {
+                    current.answered(refused.reply());
+                } else {
+                    stream.answer(refused.reply());
+                }
+            }
+            case StanzaParseResult.BadSender _ ->
+                stream.close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a valid JID"));
+            case StanzaParseResult.Unknown _ ->
+                stream.close(
+                        StreamError.of(Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza"));
         }
         return null;
     }

@@ -93,20 +93,24 @@ public final class StreamLifecycleHandler implements XmppStream {
         }
         if (phase == StreamPhase.CLOSING || phase == StreamPhase.HALF_CLOSED) {
             receiveAfterClose(token);
-        } else if (token instanceof Token.Child child) {
-            if (isError(child)) {
-                handlePeerError(child);
-            } else {
-                protocol.child(child);
+            return;
+        }
+        switch (token) {
+            case Token.Child child -> {
+                if (isError(child)) {
+                    handlePeerError(child);
+                } else {
+                    protocol.child(child);
+                }
             }
-        } else if (token instanceof Token.Header header) {
-            protocol.header(header.tag());
-        } else if (token instanceof Token.Violation violation) {
-            close(StreamError.of(Condition.valueOf(violation.rule().name()), violation.text()));
-        } else {
-            endedByPeer = true;
-            end(null);
-            transport.close();
+            case Token.Header header -> protocol.header(header.tag());
+            case Token.Violation violation ->
+                close(StreamError.of(Condition.valueOf(violation.rule().name()), violation.text()));
+            case Token.Close _ -> {
+                endedByPeer = true;
+                end(null);
+                transport.close();
+            }
         }
     }
 

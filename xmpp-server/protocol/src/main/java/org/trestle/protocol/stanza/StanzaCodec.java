@@ -90,13 +90,11 @@ public final class StanzaCodec {
     }
 
     public static int kindAndType(Stanza stanza) {
-        if (stanza instanceof Message message) {
-            return message.type().ordinal();
-        }
-        if (stanza instanceof Presence presence) {
-            return (1 << 4) | presence.type().ordinal();
-        }
-        return (2 << 4) | ((Iq) stanza).type().ordinal();
+        return switch (stanza) {
+            case Message message -> message.type().ordinal();
+            case Presence presence -> (1 << 4) | presence.type().ordinal();
+            case Iq iq -> (2 << 4) | iq.type().ordinal();
+        };
     }
 
     public static Stanza stanza(

@@ -33,40 +33,35 @@ public final class OperationCodec {
     public static byte[] encode(StoreOperation operation) {
         StoreEncoder out = new StoreEncoder(
                 HEADER_BYTES + (operation instanceof StoreOperation.Append append ? append.payload().length : 0));
-        if (operation instanceof StoreOperation.Append append) {
-            out.number(APPEND)
-                    .list(append.entries(), entry -> entry(out, entry))
-                    .bytes(append.payload());
-        } else if (operation instanceof StoreOperation.Import shared
-                && shared.listings().size() > 1) {
-            out.number(SHARED_IMPORT).list(shared.listings(), listing -> {
-                entry(out, listing.entry());
-                out.text(listing.id());
-            });
-            out.number(shared.time()).bytes(shared.payload());
-        } else if (operation instanceof StoreOperation.Import imported) {
-            entry(out.number(IMPORT), imported.entry());
-            out.text(imported.id()).number(imported.time()).bytes(imported.payload());
-        } else if (operation instanceof StoreOperation.Replace replace) {
-            out.number(REPLACE).archive(replace.archive()).text(replace.id()).bytes(replace.payload());
-        } else if (operation instanceof StoreOperation.Remove remove) {
-            out.number(REMOVE).archive(remove.archive()).text(remove.id());
-        } else if (operation instanceof StoreOperation.Trim trim) {
-            out.number(TRIM).archive(trim.archive()).number(trim.time()).number(trim.sequence());
-        } else if (operation instanceof StoreOperation.Expire expire) {
-            out.number(EXPIRE).number(expire.before());
-        } else if (operation instanceof StoreOperation.Evict evict) {
-            out.number(EVICT).number(evict.before()).number(evict.through());
-        } else if (operation instanceof StoreOperation.Put put) {
-            out.number(PUT).text(put.owner()).text(put.key()).bytes(put.value());
-        } else if (operation instanceof StoreOperation.Delete delete) {
-            out.number(DELETE).text(delete.owner()).text(delete.key()).flag(delete.prefix());
-        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-            out.number(DELETE_OWNER).text(delete.owner());
-        } else if (operation instanceof StoreOperation.Notice notice) {
-            out.number(NOTICE).text(notice.topic()).bytes(notice.payload());
-        } else {
-            out.number(CLEAR);
+        switch (operation) {
+            case StoreOperation.Append(var entries, var payload) ->
+                out.number(APPEND).list(entries, entry -> entry(out, entry)).bytes(payload);
+            case StoreOperation.Import(var listings, var time, var payload) -> {
+                if (listings.size() > 1) {
+                    out.number(SHARED_IMPORT).list(listings, listing -> listing(out, listing));
+                } else {
+                    listing(out.number(IMPORT), listings.getFirst());
+                }
+                out.number(time).bytes(payload);
+            }
+            case StoreOperation.Replace(var archive, var id, var payload) ->
+                out.number(REPLACE).archive(archive).text(id).bytes(payload);
+            case StoreOperation.Remove(var archive, var id) ->
+                out.number(REMOVE).archive(archive).text(id);
+            case StoreOperation.Trim(var archive, var time, var sequence) ->
+                out.number(TRIM).archive(archive).number(time).number(sequence);
+            case StoreOperation.Expire(var before) -> out.number(EXPIRE).number(before);
+            case StoreOperation.Evict(var before, var through) ->
+                out.number(EVICT).number(before).number(through);
+            case StoreOperation.Put(var owner, var key, var value) ->
+                out.number(PUT).text(owner).text(key).bytes(value);
+            case StoreOperation.Delete(var owner, var key, var prefix) ->
+                out.number(DELETE).text(owner).text(key).flag(prefix);
+            case StoreOperation.DeleteOwner(var owner) ->
+                out.number(DELETE_OWNER).text(owner);
+            case StoreOperation.Notice(var topic, var payload) ->
+                out.number(NOTICE).text(topic).bytes(payload);
+            case StoreOperation.Clear() -> out.number(CLEAR);
         }
         return out.toBytes();
     }
@@ -106,6 +101,11 @@ public final class OperationCodec {
     /** Returns whether the encoded operation is a {@link StoreOperation.Notice}, without decoding it. */
     public static boolean isNotice(byte[] encoded) {
         return encoded.length > 0 && encoded[0] == NOTICE;
+    }
+
+    private static void listing(StoreEncoder out, StoreOperation.Listing listing) {
+        entry(out, listing.entry());
+        out.text(listing.id());
     }
 
     private static void entry(StoreEncoder out, ArchiveEntry entry) {

@@ -51,17 +51,24 @@ final class PostgresWriter {
     void apply(List<SequencedOperation> operations) throws SQLException {
         for (SequencedOperation stored : operations) {
             StoreOperation operation = stored.decode();
-            if (operation instanceof StoreOperation.Append append) {
-                append.entries().forEach(entry -> add(stored, entry, null, append.payload()));
-            } else if (operation instanceof StoreOperation.Import record) {
-                record.listings().forEach(listing -> add(stored, listing.entry(), listing.id(), record.payload()));
-            } else if (!(operation instanceof StoreOperation.Put
-                    || operation instanceof StoreOperation.Delete
-                    || operation instanceof StoreOperation.Evict)) {
-                flush();
-                sql.timeout(deletionTimeout);
-                change(operation);
-                sql.timeout(PostgresDatabase.RESPONSE_TIMEOUT);
+            switch (operation) {
+                case StoreOperation.Append append ->
+                    append.entries().forEach(entry -> add(stored, entry, null, append.payload()));
+                case StoreOperation.Import record ->
+                    record.listings().forEach(listing -> add(stored, listing.entry(), listing.id(), record.payload()));
+                case StoreOperation.Put _, StoreOperation.Delete _, StoreOperation.Evict _ -> {}
+                case StoreOperation.Replace _,
+                        StoreOperation.Remove _,
+                        StoreOperation.Trim _,
+                        StoreOperation.Expire _,
+                        StoreOperation.DeleteOwner _,
+                        StoreOperation.Clear _,
+                        StoreOperation.Notice _ -> {
+                    flush();
+                    sql.timeout(deletionTimeout);
+                    change(operation);
+                    sql.timeout(PostgresDatabase.RESPONSE_TIMEOUT);
+                }
             }
         }
         flush();
@@ -116,34 +123,40 @@ final class PostgresWriter {
     }
 
     private void change(StoreOperation operation) throws SQLException {
-        if (operation instanceof StoreOperation.Replace replace) {
-            replace(replace);
-        } else if (operation instanceof StoreOperation.Remove remove) {
-            RecordPosition position = reader.find(remove.archive(), remove.id());
-            if (position != null) {
+        switch (operation) {
+            case StoreOperation.Replace replace -> replace(replace);
+            case StoreOperation.Remove remove -> {
+                RecordPosition position = reader.find(remove.archive(), remove.id());
+                if (position != null) {
+                    delete(
+                            "archive = ? AND time = ? AND sequence = ?",
+                            PostgresSchema.id(remove.archive()),
+                            position.time(),
+                            position.sequence());
+                }
+            }
+            case StoreOperation.Trim trim ->
                 delete(
-                        "archive = ? AND time = ? AND sequence = ?",
-                        PostgresSchema.id(remove.archive()),
-                        position.time(),
-                        position.sequence());
+                        "archive = ? AND (time, sequence) <= (?, ?)",
+                        PostgresSchema.id(trim.archive()),
+                        trim.time(),
+                        trim.sequence());
+            case StoreOperation.Expire expire -> delete("time < ?", expire.before());
+            case StoreOperation.DeleteOwner delete -> {
+                for (UUID archive : sql.list(
+                        "DELETE FROM trestle_archives WHERE owner = ? RETURNING id",
+                        row -> row.getObject(1, UUID.class),
+                        delete.owner())) {
+                    sql.update("DELETE FROM trestle_records WHERE archive = ?", archive);
+                }
             }
-        } else if (operation instanceof StoreOperation.Trim trim) {
-            delete(
-                    "archive = ? AND (time, sequence) <= (?, ?)",
-                    PostgresSchema.id(trim.archive()),
-                    trim.time(),
-                    trim.sequence());
-        } else if (operation instanceof StoreOperation.Expire expire) {
-            delete("time < ?", expire.before());
-        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-            for (UUID archive : sql.list(
-                    "DELETE FROM trestle_archives WHERE owner = ? RETURNING id",
-                    row -> row.getObject(1, UUID.class),
-                    delete.owner())) {
-                sql.update("DELETE FROM trestle_records WHERE archive = ?", archive);
-            }
-        } else if (operation instanceof StoreOperation.Clear) {
-            sql.update("TRUNCATE trestle_records, trestle_archives");
+            case StoreOperation.Clear _ -> sql.update("TRUNCATE trestle_records, trestle_archives");
+            case StoreOperation.Append _,
+                    StoreOperation.Import _,
+                    StoreOperation.Put _,
+                    StoreOperation.Delete _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Notice _ -> {}
         }
     }
 

@@ -74,17 +74,28 @@ final class ReplicatedStoreWrite implements StoreWrite {
             byte[] record = OperationCodec.encode(operation);
             records.add(record);
             bytes += record.length + Integer.BYTES;
-            if (operation instanceof StoreOperation.Append || operation instanceof StoreOperation.Import) {
-                // One message may be written as two records, for its sender and its recipient. It counts once.
-                messageBytes = Math.max(messageBytes, record.length + RECORD_OVERHEAD_BYTES);
-            } else if (operation instanceof StoreOperation.Put put) {
-                puts = true;
-                versions.put(OptimisticLockVersions.key(put.owner()), Change.ANY);
-            } else if (operation instanceof StoreOperation.Delete delete) {
-                deletionBytes += record.length + RECORD_OVERHEAD_BYTES;
-                versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
-            } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-                versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
+            switch (operation) {
+                case StoreOperation.Append _, StoreOperation.Import _ -> {
+                    // One message may be written as two records, for its sender and its recipient. It counts once.
+                    messageBytes = Math.max(messageBytes, record.length + RECORD_OVERHEAD_BYTES);
+                }
+                case StoreOperation.Put put -> {
+                    puts = true;
+                    versions.put(OptimisticLockVersions.key(put.owner()), Change.ANY);
+                }
+                case StoreOperation.Delete delete -> {
+                    deletionBytes += record.length + RECORD_OVERHEAD_BYTES;
+                    versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
+                }
+                case StoreOperation.DeleteOwner delete ->
+                    versions.put(OptimisticLockVersions.key(delete.owner()), Change.ANY);
+                case StoreOperation.Replace _,
+                        StoreOperation.Remove _,
+                        StoreOperation.Trim _,
+                        StoreOperation.Expire _,
+                        StoreOperation.Evict _,
+                        StoreOperation.Clear _,
+                        StoreOperation.Notice _ -> {}
             }
         }
         if (bytes > MAX_BYTES || records.size() > MAX_OPERATIONS) {

@@ -101,24 +101,28 @@ public final class ContentInspector {
         // Only the indexes can tell whether a record belongs to a deleted archive.
         boolean usesIndexes = depth == Depth.RECORDS_AND_INDEXES || writer.hasDetached();
         Accumulator digest = new Accumulator();
-        if (range instanceof DigestRange.Records records) {
-            String select = "SELECT " + StoreOperationRowReader.COLUMNS;
-            database.visit(
-                    select + (usesIndexes ? HAS_TIME_ENTRY : "") + " FROM records" + IN_RANGE + " ORDER BY sequence",
-                    row -> addArchived(row, usesIndexes, digest),
-                    records.after(),
-                    records.through());
-            database.visit(
-                    select + ", owner, key, size, cost FROM keyed" + IN_RANGE + " ORDER BY sequence",
-                    row -> addKeyed(row, digest),
-                    records.after(),
-                    records.through());
-        } else if (range instanceof DigestRange.Counters counters) {
-            catalog.save();
-            addCounters(
-                    "SELECT owner, name, records FROM archives WHERE detached = 0 AND %s ORDER BY owner, name",
-                    counters, digest);
-            addCounters("SELECT owner, bytes, records FROM owners WHERE %s ORDER BY owner", counters, digest);
+        switch (range) {
+            case DigestRange.Records records -> {
+                String select = "SELECT " + StoreOperationRowReader.COLUMNS;
+                database.visit(
+                        select + (usesIndexes ? HAS_TIME_ENTRY : "") + " FROM records" + IN_RANGE
+                                + " ORDER BY sequence",
+                        row -> addArchived(row, usesIndexes, digest),
+                        records.after(),
+                        records.through());
+                database.visit(
+                        select + ", owner, key, size, cost FROM keyed" + IN_RANGE + " ORDER BY sequence",
+                        row -> addKeyed(row, digest),
+                        records.after(),
+                        records.through());
+            }
+            case DigestRange.Counters counters -> {
+                catalog.save();
+                addCounters(
+                        "SELECT owner, name, records FROM archives WHERE detached = 0 AND %s ORDER BY owner, name",
+                        counters, digest);
+                addCounters("SELECT owner, bytes, records FROM owners WHERE %s ORDER BY owner", counters, digest);
+            }
         }
         return digest.result();
     }

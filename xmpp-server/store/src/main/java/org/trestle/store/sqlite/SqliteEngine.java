@@ -273,45 +273,51 @@ public final class SqliteEngine implements AutoCloseable {
     private void store(SequencedOperation stored) throws SQLException {
         changed = true;
         StoreOperation operation = stored.decode();
-        if (operation instanceof StoreOperation.Append append) {
-            writer.append(stored, append);
-        } else if (operation instanceof StoreOperation.Import imported) {
-            writer.importRecord(stored, imported);
-        } else if (operation instanceof StoreOperation.Put put) {
-            keyed.put(stored, put);
-        } else if (!(operation instanceof StoreOperation.Notice)) {
-            database.update(
-                    "INSERT INTO deletions VALUES (?, ?, ?, ?)",
-                    stored.sequence(),
-                    stored.time(),
-                    stored.checksum(),
-                    stored.body());
-            delete(operation, stored.sequence(), false);
+        switch (operation) {
+            case StoreOperation.Append append -> writer.append(stored, append);
+            case StoreOperation.Import imported -> writer.importRecord(stored, imported);
+            case StoreOperation.Put put -> keyed.put(stored, put);
+            case StoreOperation.Notice _ -> {}
+            case StoreOperation.Replace _,
+                    StoreOperation.Remove _,
+                    StoreOperation.Trim _,
+                    StoreOperation.Expire _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Delete _,
+                    StoreOperation.DeleteOwner _,
+                    StoreOperation.Clear _ -> {
+                database.update(
+                        "INSERT INTO deletions VALUES (?, ?, ?, ?)",
+                        stored.sequence(),
+                        stored.time(),
+                        stored.checksum(),
+                        stored.body());
+                delete(operation, stored.sequence(), false);
+            }
         }
     }
 
     private void delete(StoreOperation operation, long by, boolean repeated) throws SQLException {
         deleted = true;
-        if (operation instanceof StoreOperation.Replace replace) {
-            writer.replace(replace, by, repeated);
-        } else if (operation instanceof StoreOperation.Remove remove) {
-            writer.remove(remove, by);
-        } else if (operation instanceof StoreOperation.Trim trim) {
-            writer.trim(trim.archive(), new RecordPosition(trim.time(), trim.sequence()), by);
-        } else if (operation instanceof StoreOperation.Expire expire) {
-            writer.expire(expire.before(), by);
-        } else if (operation instanceof StoreOperation.Evict evict) {
-            writer.expire(evict.before(), evict.through() + 1);
-        } else if (operation instanceof StoreOperation.Delete delete) {
-            keyed.delete(delete.owner(), delete.key(), delete.prefix(), by);
-        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
-            keyed.delete(delete.owner(), "", true, by);
-            for (ArchiveIdentifier archive : catalog.namesOf(delete.owner())) {
-                writer.trim(archive, new RecordPosition(Long.MAX_VALUE, 0), by);
+        switch (operation) {
+            case StoreOperation.Replace replace -> writer.replace(replace, by, repeated);
+            case StoreOperation.Remove remove -> writer.remove(remove, by);
+            case StoreOperation.Trim trim ->
+                writer.trim(trim.archive(), new RecordPosition(trim.time(), trim.sequence()), by);
+            case StoreOperation.Expire expire -> writer.expire(expire.before(), by);
+            case StoreOperation.Evict evict -> writer.expire(evict.before(), evict.through() + 1);
+            case StoreOperation.Delete delete -> keyed.delete(delete.owner(), delete.key(), delete.prefix(), by);
+            case StoreOperation.DeleteOwner delete -> {
+                keyed.delete(delete.owner(), "", true, by);
+                for (ArchiveIdentifier archive : catalog.namesOf(delete.owner())) {
+                    writer.trim(archive, new RecordPosition(Long.MAX_VALUE, 0), by);
+                }
             }
+            case StoreOperation.Clear _ -> {
+                // The caller has already replaced the SQLite file with an empty one.
+            }
+            case StoreOperation.Append _, StoreOperation.Import _, StoreOperation.Put _, StoreOperation.Notice _ -> {}
         }
-        // A Clear operation (delete everything) needs no work here, because the caller has already replaced the SQLite
-        // file with an empty one.
     }
 
     /**

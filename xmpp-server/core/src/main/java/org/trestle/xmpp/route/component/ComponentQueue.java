@@ -271,19 +271,19 @@ final class ComponentQueue {
                     ? refuseNext(refusal.error())
                     : cause instanceof StateFullException && refuseNext(StanzaBouncer.QUEUE_FULL);
         }
-        PoolDecision decision = services.pools.decide(next.envelope, next.wasSent);
-        if (decision instanceof PoolDecision.Send send) {
-            return sendUnlessDuplicate(next, send.session());
-        }
-        if (decision instanceof PoolDecision.Wait wait) {
-            CompletionStage<?> progress = wait.progress();
-            if (progress != null) {
-                next.awaited = progress.toCompletableFuture();
-                next.awaited.whenComplete((done, thrown) -> ComponentRouter.execute(loop, this::advance));
+        return switch (services.pools.decide(next.envelope, next.wasSent)) {
+            case PoolDecision.Send send -> sendUnlessDuplicate(next, send.session());
+            case PoolDecision.Wait wait -> {
+                CompletionStage<?> progress = wait.progress();
+                if (progress != null) {
+                    next.awaited = progress.toCompletableFuture();
+                    next.awaited.whenComplete((done, thrown) -> ComponentRouter.execute(loop, this::advance));
+                }
+                yield false;
             }
-            return false;
-        }
-        return decision instanceof PoolDecision.Refuse refuse ? refuseNext(refuse.error()) : sendNext(next, List.of());
+            case PoolDecision.Refuse refuse -> refuseNext(refuse.error());
+            case PoolDecision.NoInstance _ -> sendNext(next, List.of());
+        };
     }
 
     private boolean sendUnlessDuplicate(Entry next, String session) {

@@ -98,31 +98,35 @@ final class ResourceBindingFeature implements StreamFeature {
     }
 
     private void bindDone(Iq iq, BareJid account, @Nullable BindResult result) {
-        if (result instanceof BindResult.Bound bound) {
-            negotiation.bound();
-            host.logins().admitted(stream.peer(), bound.jid().toString(), stream.secured());
-            stream.open(bound.listener(), () -> {
-                host.welcome(bound.jid()).forEach(stream::answer);
-                stream.answer(result(iq, bound.jid()));
-            });
-            negotiation.completed(this);
-            negotiation.closeIfRevoked();
-        } else if (result instanceof BindResult.Standby) {
-            stream.answer(StanzaError.of(
-                            Condition.CONFLICT,
-                            "another instance is active with this resource; log in again to remain its standby")
-                    .error(iq));
-        } else if (result instanceof BindResult.Refused refused) {
-            String text = refused.error().text();
-            host.logins()
-                    .refused(
-                            stream.peer(),
-                            account.toString(),
-                            "no-session",
-                            text == null ? refused.error().condition().elementName() : text);
-            stream.answer(refused.error().error(iq));
-        } else {
-            stream.answer(StanzaError.of(Condition.INTERNAL_SERVER_ERROR).error(iq));
+        switch (result) {
+            case BindResult.Bound bound -> {
+                negotiation.bound();
+                host.logins().admitted(stream.peer(), bound.jid().toString(), stream.secured());
+                stream.open(bound.listener(), () -> {
+                    host.welcome(bound.jid()).forEach(stream::answer);
+                    stream.answer(result(iq, bound.jid()));
+                });
+                negotiation.completed(this);
+                negotiation.closeIfRevoked();
+            }
+            case BindResult.Standby _ -> {
+                stream.answer(StanzaError.of(
+                                Condition.CONFLICT,
+                                "another instance is active with this resource; log in again to remain its standby")
+                        .error(iq));
+            }
+            case BindResult.Refused refused -> {
+                String text = refused.error().text();
+                host.logins()
+                        .refused(
+                                stream.peer(),
+                                account.toString(),
+                                "no-session",
+                                text == null ? refused.error().condition().elementName() : text);
+                stream.answer(refused.error().error(iq));
+            }
+            case null ->
+                stream.answer(StanzaError.of(Condition.INTERNAL_SERVER_ERROR).error(iq));
         }
     }
 

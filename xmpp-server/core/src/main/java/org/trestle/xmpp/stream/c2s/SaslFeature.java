@@ -237,36 +237,41 @@ final class SaslFeature implements StreamFeature {
         if (stream.hasEnded()) {
             return;
         }
-        if (step instanceof SaslStep.Challenge challenge) {
-            String data = challenge.data().length == 0 && !isSasl2()
-                    ? "="
-                    : Base64.getEncoder().encodeToString(challenge.data());
-            open = exchange == null ? open : exchange.abandoned();
-            stream.sendXml("<challenge xmlns='" + profile + "'>" + data + "</challenge>");
-        } else if (step instanceof SaslStep.Success success) {
-            if (!negotiation.issueCredential(mechanism, success, fast)) {
-                refuse(LoginRefusal.UNAVAILABLE, "the password or token was changed during the login; try again");
-                return;
+        switch (step) {
+            case SaslStep.Challenge challenge -> {
+                String data = challenge.data().length == 0 && !isSasl2()
+                        ? "="
+                        : Base64.getEncoder().encodeToString(challenge.data());
+                open = exchange == null ? open : exchange.abandoned();
+                stream.sendXml("<challenge xmlns='" + profile + "'>" + data + "</challenge>");
             }
-            exchange = null;
-            open = null;
-            if (request != null && inline != null && offer != null) {
-                upgradeKeys(success, offer, request, inline);
-                return;
+            case SaslStep.Success success -> {
+                if (!negotiation.issueCredential(mechanism, success, fast)) {
+                    refuse(LoginRefusal.UNAVAILABLE, "the password or token was changed during the login; try again");
+                    return;
+                }
+                exchange = null;
+                open = null;
+                if (request != null && inline != null && offer != null) {
+                    upgradeKeys(success, offer, request, inline);
+                    return;
+                }
+                String data = Base64.getEncoder().encodeToString(success.data());
+                String start = "<success xmlns='" + Namespaces.SASL + "'";
+                stream.sendXml(data.isEmpty() ? start + "/>" : start + ">" + data + "</success>");
+                offer = null;
+                negotiation.authenticated(success);
+                negotiation.completed(this);
             }
-            String data = Base64.getEncoder().encodeToString(success.data());
-            String start = "<success xmlns='" + Namespaces.SASL + "'";
-            stream.sendXml(data.isEmpty() ? start + "/>" : start + ">" + data + "</success>");
-            offer = null;
-            negotiation.authenticated(success);
-            negotiation.completed(this);
-        } else if (step instanceof SaslStep.Failure failure) {
-            refuse(failure, null);
-            if (failure.last()) {
-                stream.close(StreamError.of(Condition.POLICY_VIOLATION, failure.text()));
+            case SaslStep.Failure failure -> {
+                refuse(failure, null);
+                if (failure.last()) {
+                    stream.close(StreamError.of(Condition.POLICY_VIOLATION, failure.text()));
+                }
             }
-        } else {
-            refuse(LoginRefusal.UNAVAILABLE, "the server could not check this now; try again later");
+            case null -> {
+                refuse(LoginRefusal.UNAVAILABLE, "the server could not check this now; try again later");
+            }
         }
     }
 

@@ -135,24 +135,28 @@ final class ComponentProtocol implements StreamProtocolHandler {
     }
 
     private void handshakeDone(@Nullable ComponentHandshakeResult verdict, boolean connector) {
-        if (verdict instanceof ComponentHandshakeResult.Accepted accepted) {
-            if (stream.open(
-                    accepted.listener(), () -> stream.sendXml(accepted.answer().get()))) {
-                stream.authenticated(null);
-                stream.largestStanza(MAX_STANZA_BYTES);
-                if (connector) {
-                    stream.startHeartbeats();
+        switch (verdict) {
+            case ComponentHandshakeResult.Accepted accepted -> {
+                if (stream.open(
+                        accepted.listener(),
+                        () -> stream.sendXml(accepted.answer().get()))) {
+                    stream.authenticated(null);
+                    stream.largestStanza(MAX_STANZA_BYTES);
+                    if (connector) {
+                        stream.startHeartbeats();
+                    }
                 }
             }
-        } else if (verdict instanceof ComponentHandshakeResult.Standby standby) {
-            stream.sendXml(standby.answer().xml());
-        } else {
-            stream.count(Event.AUTHENTICATION_FAILED);
-            stream.close(
-                    verdict instanceof ComponentHandshakeResult.Refused refused
-                            ? refused.error()
-                            : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
+            case ComponentHandshakeResult.Standby standby ->
+                stream.sendXml(standby.answer().xml());
+            case ComponentHandshakeResult.Refused refused -> refuseHandshake(refused.error());
+            case null -> refuseHandshake(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
         }
+    }
+
+    private void refuseHandshake(StreamError error) {
+        stream.count(Event.AUTHENTICATION_FAILED);
+        stream.close(error);
     }
 
     private String domain() {
