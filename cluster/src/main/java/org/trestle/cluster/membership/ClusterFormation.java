@@ -137,15 +137,13 @@ public final class ClusterFormation implements AutoCloseable {
         FormationPolicy.Decision decision = FormationPolicy.decide(survey, lastSurvey, peers.allowsNew());
         lastSurvey = survey;
         advertiseOwnEntry(survey);
-        if (decision instanceof FormationPolicy.Wait wait) {
-            return CompletableFuture.completedFuture(waitFor(wait.reason()));
-        }
-        if (decision instanceof FormationPolicy.Join join) {
-            return join(join.members().get(joinAttempts % join.members().size()), survey.own(), secret);
-        }
-        return decision instanceof FormationPolicy.Create
-                ? create()
-                : CompletableFuture.completedFuture(LOCAL_CHECK_INTERVAL);
+        return switch (decision) {
+            case FormationPolicy.Wait wait -> CompletableFuture.completedFuture(waitFor(wait.reason()));
+            case FormationPolicy.Join join ->
+                join(join.members().get(joinAttempts % join.members().size()), survey.own(), secret);
+            case FormationPolicy.Create _ -> create();
+            case FormationPolicy.Confirm _ -> CompletableFuture.completedFuture(LOCAL_CHECK_INTERVAL);
+        };
     }
 
     private CompletionStage<Duration> create() {

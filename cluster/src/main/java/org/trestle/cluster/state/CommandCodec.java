@@ -66,76 +66,93 @@ final class CommandCodec {
     }
 
     private static void write(Command command, DataOutput out) throws IOException {
-        if (command instanceof Command.Write write) {
-            out.writeByte(WRITE);
-            change(write.change(), out);
-        } else if (command instanceof Command.WriteInEpoch write) {
-            Command.SessionName session = write.session();
-            out.writeByte(session == null ? WRITE_IN_EPOCH : WRITE_FOR_SESSION);
-            StateEncoding.node(out, write.node());
-            StateEncoding.number(out, write.epoch());
-            if (session != null) {
-                StateEncoding.text(out, StateLimits.text("the account", session.account(), StateLimits.NAME_BYTES));
-                StateEncoding.text(out, StateLimits.text("the session", session.id(), StateLimits.SESSION_BYTES));
+        switch (command) {
+            case Command.Write(var change) -> {
+                out.writeByte(WRITE);
+                change(change, out);
             }
-            change(write.change(), out);
-        } else if (command instanceof Command.WriteRecords write) {
-            out.writeByte(WRITE_RECORDS);
-            write(write.write(), out);
-            records(write, out);
-        } else if (command instanceof Command.WriteStaged staged) {
-            out.writeByte(WRITE_STAGED);
-            staged(staged, out);
-        } else if (command instanceof Command.WriteStagedInEpoch write) {
-            out.writeByte(WRITE_STAGED_IN_EPOCH);
-            StateEncoding.node(out, write.node());
-            StateEncoding.number(out, write.epoch());
-            staged(write.staged(), out);
-        } else if (command instanceof Command.Bind bind) {
-            out.writeByte(BIND);
-            bind(bind, out);
-        } else if (command instanceof Command.BindFree free) {
-            out.writeByte(BIND_FREE);
-            bind(free.bind(), out);
-            StateEncoding.text(out, StateLimits.text("the session", free.replaceable(), StateLimits.SESSION_BYTES));
-        } else if (command instanceof Command.Update update) {
-            out.writeByte(UPDATE);
-            StateEncoding.node(out, update.node());
-            StateEncoding.number(out, update.epoch());
-            session(out, update.account(), update.resource(), update.session());
-            attributes(out, update.attributes());
-        } else if (command instanceof Command.Move move) {
-            out.writeByte(MOVE);
-            move(move, out);
-        } else if (command instanceof Command.MoveFrom from) {
-            out.writeByte(MOVE_FROM);
-            move(from.move(), out);
-            StateEncoding.node(out, from.holder());
-            out.writeBoolean(from.waiting());
-        } else if (command instanceof Command.Unbind unbind) {
-            out.writeByte(UNBIND);
-            session(out, unbind.account(), unbind.resource(), unbind.session());
-        } else if (command instanceof Command.Attach attach) {
-            out.writeByte(ATTACH);
-            StateEncoding.node(out, attach.node());
-            StateEncoding.number(out, attach.epoch());
-            connection(out, attach.domain(), attach.connection());
-        } else if (command instanceof Command.Detach detach) {
-            out.writeByte(detach.isInterrupted() ? DETACH_INTERRUPTED : DETACH);
-            connection(out, detach.domain(), detach.connection());
-        } else if (command instanceof Command.NodeUp up) {
-            out.writeByte(NODE_UP);
-            StateEncoding.member(out, up.member());
-        } else if (command instanceof Command.NodeRecovered recovered) {
-            out.writeByte(NODE_RECOVERED);
-            StateEncoding.member(out, recovered.member());
-        } else if (command instanceof Command.NodeLost lost) {
-            out.writeByte(NODE_LOST);
-            StateEncoding.node(out, lost.node());
-            StateEncoding.number(out, lost.epoch());
-        } else if (command instanceof Command.NodeGone gone) {
-            out.writeByte(NODE_GONE);
-            StateEncoding.node(out, gone.node());
+            case Command.WriteInEpoch(var node, var epoch, var session, var change) -> {
+                out.writeByte(session == null ? WRITE_IN_EPOCH : WRITE_FOR_SESSION);
+                StateEncoding.node(out, node);
+                StateEncoding.number(out, epoch);
+                if (session != null) {
+                    StateEncoding.text(out, StateLimits.text("the account", session.account(), StateLimits.NAME_BYTES));
+                    StateEncoding.text(out, StateLimits.text("the session", session.id(), StateLimits.SESSION_BYTES));
+                }
+                change(change, out);
+            }
+            case Command.WriteRecords write -> {
+                out.writeByte(WRITE_RECORDS);
+                write(write.write(), out);
+                records(write, out);
+            }
+            case Command.WriteStaged staged -> {
+                out.writeByte(WRITE_STAGED);
+                staged(staged, out);
+            }
+            case Command.WriteStagedInEpoch(var node, var epoch, var staged) -> {
+                out.writeByte(WRITE_STAGED_IN_EPOCH);
+                StateEncoding.node(out, node);
+                StateEncoding.number(out, epoch);
+                staged(staged, out);
+            }
+            case Command.Bind bind -> {
+                out.writeByte(BIND);
+                bind(bind, out);
+            }
+            case Command.BindFree(var bind, var replaceable) -> {
+                out.writeByte(BIND_FREE);
+                bind(bind, out);
+                StateEncoding.text(out, StateLimits.text("the session", replaceable, StateLimits.SESSION_BYTES));
+            }
+            case Command.Update(var node, var epoch, var account, var resource, var session, var attributes) -> {
+                out.writeByte(UPDATE);
+                StateEncoding.node(out, node);
+                StateEncoding.number(out, epoch);
+                session(out, account, resource, session);
+                attributes(out, attributes);
+            }
+            case Command.Move move -> {
+                out.writeByte(MOVE);
+                move(move, out);
+            }
+            case Command.MoveFrom(var move, var holder, var waiting) -> {
+                out.writeByte(MOVE_FROM);
+                move(move, out);
+                StateEncoding.node(out, holder);
+                out.writeBoolean(waiting);
+            }
+            case Command.Unbind(var account, var resource, var session) -> {
+                out.writeByte(UNBIND);
+                session(out, account, resource, session);
+            }
+            case Command.Attach(var node, var epoch, var domain, var connection) -> {
+                out.writeByte(ATTACH);
+                StateEncoding.node(out, node);
+                StateEncoding.number(out, epoch);
+                connection(out, domain, connection);
+            }
+            case Command.Detach(var domain, var connection, var isInterrupted) -> {
+                out.writeByte(isInterrupted ? DETACH_INTERRUPTED : DETACH);
+                connection(out, domain, connection);
+            }
+            case Command.NodeUp(var member) -> {
+                out.writeByte(NODE_UP);
+                StateEncoding.member(out, member);
+            }
+            case Command.NodeRecovered(var member) -> {
+                out.writeByte(NODE_RECOVERED);
+                StateEncoding.member(out, member);
+            }
+            case Command.NodeLost(var node, var epoch) -> {
+                out.writeByte(NODE_LOST);
+                StateEncoding.node(out, node);
+                StateEncoding.number(out, epoch);
+            }
+            case Command.NodeGone(var node) -> {
+                out.writeByte(NODE_GONE);
+                StateEncoding.node(out, node);
+            }
         }
     }
 

@@ -30,24 +30,28 @@ final class PreconditionCodec {
         for (Precondition condition : conditions) {
             StateEncoding.text(out, condition.table());
             StateEncoding.text(out, condition.key());
-            if (condition instanceof Precondition.Version row) {
-                out.writeByte(VERSION);
-                StateEncoding.number(out, row.version());
-            } else if (condition instanceof Precondition.Count count) {
-                out.writeByte(COUNT);
-                filter(count.filter(), out);
-                StateEncoding.number(out, count.min());
-                StateEncoding.number(out, count.max());
-            } else if (condition instanceof Precondition.Range range) {
-                out.writeByte(RANGE);
-                filter(range.filter(), out);
-                StateEncoding.number(out, range.count());
-                StateEncoding.number(out, range.newestVersion());
-            } else if (condition instanceof Precondition.NumberReached reached) {
-                out.writeByte(NUMBER_REACHED);
-                out.writeInt(reached.number());
-            } else {
-                out.writeByte(EXISTS);
+            switch (condition) {
+                case Precondition.Version(var _, var _, var version) -> {
+                    out.writeByte(VERSION);
+                    StateEncoding.number(out, version);
+                }
+                case Precondition.Count(var _, var _, var filter, var min, var max) -> {
+                    out.writeByte(COUNT);
+                    filter(filter, out);
+                    StateEncoding.number(out, min);
+                    StateEncoding.number(out, max);
+                }
+                case Precondition.Range(var _, var _, var filter, var count, var newestVersion) -> {
+                    out.writeByte(RANGE);
+                    filter(filter, out);
+                    StateEncoding.number(out, count);
+                    StateEncoding.number(out, newestVersion);
+                }
+                case Precondition.NumberReached(var _, var _, var number) -> {
+                    out.writeByte(NUMBER_REACHED);
+                    out.writeInt(number);
+                }
+                case Precondition.Exists(var _, var _) -> out.writeByte(EXISTS);
             }
         }
     }
@@ -72,18 +76,21 @@ final class PreconditionCodec {
     }
 
     private static void filter(RowFilter filter, DataOutput out) throws IOException {
-        if (filter instanceof RowFilter.FieldPrefix field) {
-            out.writeByte(FIELD_PREFIX);
-            StateEncoding.number(out, field.offset());
-            StateEncoding.text(out, field.text());
-        } else if (filter instanceof RowFilter.SimilarKey similar) {
-            out.writeByte(SIMILAR_KEY);
-            StateEncoding.text(out, similar.text());
-        } else if (filter instanceof RowFilter.TextField field) {
-            out.writeByte(TEXT_FIELD);
-            StateEncoding.text(out, field.text());
-        } else {
-            out.writeByte(ALL_ROWS);
+        switch (filter) {
+            case RowFilter.FieldPrefix(var offset, var text) -> {
+                out.writeByte(FIELD_PREFIX);
+                StateEncoding.number(out, offset);
+                StateEncoding.text(out, text);
+            }
+            case RowFilter.SimilarKey(var text) -> {
+                out.writeByte(SIMILAR_KEY);
+                StateEncoding.text(out, text);
+            }
+            case RowFilter.TextField(var text) -> {
+                out.writeByte(TEXT_FIELD);
+                StateEncoding.text(out, text);
+            }
+            case RowFilter.All() -> out.writeByte(ALL_ROWS);
         }
     }
 

@@ -249,7 +249,7 @@ final class ReplicatedTableState {
             case Precondition.Version version ->
                 version.equals(Precondition.Version.of(version.table(), key, table.get(key)));
             case Precondition.NumberReached reached -> reached.holdsFor(table.get(key));
-            default -> table.get(key) != null;
+            case Precondition.Exists _ -> table.get(key) != null;
         };
     }
 

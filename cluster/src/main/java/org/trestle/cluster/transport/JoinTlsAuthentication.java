@@ -54,15 +54,14 @@ public sealed interface JoinTlsAuthentication {
      * trust bundle, presents that certificate.
      */
     default SSLContext context(Supplier<Instant> now) {
-        if (this instanceof Trusted bundle) {
-            return PeerTls.context(bundle.own, ChainTrustManager.pinned(bundle.trusted));
-        }
-        if (this instanceof Unverified) {
-            return PeerTls.context(null, ChainTrustManager.pinned(JoinTlsAuthentication::isNode));
-        }
-        String ca = ((Invited) this).ca;
-        return PeerTls.context(
-                null, new ChainTrustManager(List.of(), (chain, isServer) -> checkServer(chain, ca, now)));
+        return switch (this) {
+            case Trusted bundle -> PeerTls.context(bundle.own, ChainTrustManager.pinned(bundle.trusted));
+            case Unverified _ -> PeerTls.context(null, ChainTrustManager.pinned(JoinTlsAuthentication::isNode));
+            case Invited invited ->
+                PeerTls.context(
+                        null,
+                        new ChainTrustManager(List.of(), (chain, isServer) -> checkServer(chain, invited.ca, now)));
+        };
     }
 
     private static void checkServer(List<X509Certificate> chain, String ca, Supplier<Instant> now)

@@ -98,15 +98,16 @@ final class ScramExchange implements SaslExchange {
 
     private SaslStep answer(ScramReply reply) {
         awaited = Awaited.NOTHING;
-        if (reply instanceof ScramReply.ServerFirst first) {
-            awaited = Awaited.LAST;
-            jid = first.jid();
-            return new SaslStep.Challenge(first.message());
-        }
-        if (reply instanceof ScramReply.Proven proven) {
-            return SaslStep.Success.byPassword(proven.message(), proven.username(), server.passwordVersion());
-        }
-        ScramReply.Refused refused = (ScramReply.Refused) reply;
-        return new SaslStep.Failure(refused.cause(), refused.text(), jid.isEmpty() ? null : jid);
+        return switch (reply) {
+            case ScramReply.ServerFirst first -> {
+                awaited = Awaited.LAST;
+                jid = first.jid();
+                yield new SaslStep.Challenge(first.message());
+            }
+            case ScramReply.Proven proven ->
+                SaslStep.Success.byPassword(proven.message(), proven.username(), server.passwordVersion());
+            case ScramReply.Refused refused ->
+                new SaslStep.Failure(refused.cause(), refused.text(), jid.isEmpty() ? null : jid);
+        };
     }
 }

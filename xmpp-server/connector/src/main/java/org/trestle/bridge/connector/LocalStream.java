@@ -327,24 +327,25 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     /** Passes a stanza to the link. Like a node, it answers an invalid one itself. */
     final void forward(StanzaReader reader, Token.Child child) {
-        StanzaParseResult result = reader.read(child);
-        if (result instanceof StanzaParseResult.Valid valid) {
-            boolean isPingAnswer = monitor != null && monitor.consumes(valid.stanza());
-            if (onStanza(valid.stanza(), isPingAnswer) && !isPingAnswer) {
-                send(Objects.requireNonNull(link), valid.stanza());
-            } else if (isPingAnswer
-                    && isYielding
-                    && Objects.requireNonNull(monitor).hasCaughtUp()) {
-                channel().eventLoop().execute(this::endForSuccessor);
+        switch (reader.read(child)) {
+            case StanzaParseResult.Valid valid -> {
+                boolean isPingAnswer = monitor != null && monitor.consumes(valid.stanza());
+                if (onStanza(valid.stanza(), isPingAnswer) && !isPingAnswer) {
+                    send(Objects.requireNonNull(link), valid.stanza());
+                } else if (isPingAnswer
+                        && isYielding
+                        && Objects.requireNonNull(monitor).hasCaughtUp()) {
+                    channel().eventLoop().execute(this::endForSuccessor);
+                }
             }
-        } else if (result instanceof StanzaParseResult.Refused refused) {
-            if (refused.reply() != null) {
-                received(refused.reply());
+            case StanzaParseResult.Refused refused -> {
+                if (refused.reply() != null) {
+                    received(refused.reply());
+                }
             }
-        } else if (result instanceof StanzaParseResult.BadSender) {
-            end("invalid-from", "the attribute 'from' is not a valid JID");
-        } else {
-            end("unsupported-stanza-type", "expected a message, presence or iq stanza");
+            case StanzaParseResult.BadSender _ -> end("invalid-from", "the attribute 'from' is not a valid JID");
+            case StanzaParseResult.Unknown _ ->
+                end("unsupported-stanza-type", "expected a message, presence or iq stanza");
         }
     }
 
@@ -444,22 +445,25 @@ abstract class LocalStream extends SimpleChannelInboundHandler<ByteBuf>
 
     private boolean handleNext() {
         Token token = tokenizer.next();
-        if (token instanceof Token.Header header) {
-            String to = header.tag().attribute("to");
-            if (!header.tag().is("stream", Namespaces.STREAM)) {
-                end("invalid-namespace", "expected an XMPP stream");
-            } else if (to != null && Jid.parse(to) instanceof DomainJid domain) {
-                onHeader(header.tag(), domain);
-            } else {
-                end("improper-addressing", "the stream header needs a domain in 'to'");
+        switch (token) {
+            case null -> {}
+            case Token.Header header -> {
+                String to = header.tag().attribute("to");
+                if (!header.tag().is("stream", Namespaces.STREAM)) {
+                    end("invalid-namespace", "expected an XMPP stream");
+                } else if (to != null && Jid.parse(to) instanceof DomainJid domain) {
+                    onHeader(header.tag(), domain);
+                } else {
+                    end("improper-addressing", "the stream header needs a domain in 'to'");
+                }
             }
-        } else if (token instanceof Token.Child child && !child.tag().is("error", Namespaces.STREAM)) {
-            onElement(child);
-        } else if (token instanceof Token.Violation violation) {
-            end(violation.rule().name().toLowerCase(Locale.ROOT).replace('_', '-'), violation.text());
-        } else if (token != null) {
-            onProgramLeft();
-            close(null, true);
+            case Token.Child child when !child.tag().is("error", Namespaces.STREAM) -> onElement(child);
+            case Token.Violation violation ->
+                end(violation.rule().name().toLowerCase(Locale.ROOT).replace('_', '-'), violation.text());
+            case Token.Child _, Token.Close _ -> {
+                onProgramLeft();
+                close(null, true);
+            }
         }
         return token != null;
     }

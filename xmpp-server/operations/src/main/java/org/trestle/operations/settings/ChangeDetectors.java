@@ -42,20 +42,16 @@ final class ChangeDetectors {
     }
 
     private BooleanSupplier start(ConsoleCommand<?> command) {
-        if (command.scope() instanceof ChangeScope.Rows rows) {
-            return watchTables(rows.tables());
-        }
-        if (command.scope() instanceof ChangeScope.Value value) {
-            return watch(value.current());
-        }
-        return switch ((ChangeScope.Fixed) command.scope()) {
-            case SETTINGS_SECTIONS -> {
+        return switch (command.scope()) {
+            case ChangeScope.Rows rows -> watchTables(rows.tables());
+            case ChangeScope.Value value -> watch(value.current());
+            case ChangeScope.Fixed.SETTINGS_SECTIONS -> {
                 Set<String> tables = tablesByCommand().get(command.words());
                 yield tables == null ? () -> true : watchTables(tables);
             }
-            case LOCAL_SETTINGS -> watch(node.localSettings()::current);
-            case NOTHING -> () -> false;
-            case ACTION -> () -> true;
+            case ChangeScope.Fixed.LOCAL_SETTINGS -> watch(node.localSettings()::current);
+            case ChangeScope.Fixed.NOTHING -> () -> false;
+            case ChangeScope.Fixed.ACTION -> () -> true;
         };
     }
 

@@ -54,10 +54,18 @@ final class UnappliedStoreWrites {
 
     private void add(int number, StoreOperation operation) {
         Numbered numbered = new Numbered(number, operation);
-        if (operation instanceof StoreOperation.Import || operation instanceof StoreOperation.Put) {
-            additions.add(numbered);
-        } else if (operation instanceof StoreOperation.Clear) {
-            lastClear = number;
+        switch (operation) {
+            case StoreOperation.Import _, StoreOperation.Put _ -> additions.add(numbered);
+            case StoreOperation.Clear _ -> lastClear = number;
+            case StoreOperation.Append _,
+                    StoreOperation.Replace _,
+                    StoreOperation.Remove _,
+                    StoreOperation.Trim _,
+                    StoreOperation.Expire _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Delete _,
+                    StoreOperation.DeleteOwner _,
+                    StoreOperation.Notice _ -> {}
         }
         String owner = ownerChangedBy(operation);
         if (owner != null) {
@@ -73,7 +81,12 @@ final class UnappliedStoreWrites {
             case StoreOperation.Replace replace -> replace.archive().owner();
             case StoreOperation.Remove remove -> remove.archive().owner();
             case StoreOperation.Trim trim -> trim.archive().owner();
-            default -> null;
+            case StoreOperation.Append _,
+                    StoreOperation.Import _,
+                    StoreOperation.Expire _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Clear _,
+                    StoreOperation.Notice _ -> null;
         };
     }
 
@@ -134,22 +147,41 @@ final class UnappliedStoreWrites {
     }
 
     private static boolean ends(StoreOperation change, StoreOperation.Put put) {
-        return change instanceof StoreOperation.DeleteOwner
-                || (change instanceof StoreOperation.Put later && later.key().equals(put.key()))
-                || (change instanceof StoreOperation.Delete delete
-                        && (delete.prefix()
-                                ? put.key().startsWith(delete.key())
-                                : put.key().equals(delete.key())));
+        return switch (change) {
+            case StoreOperation.DeleteOwner _ -> true;
+            case StoreOperation.Put later -> later.key().equals(put.key());
+            case StoreOperation.Delete delete ->
+                delete.prefix() ? put.key().startsWith(delete.key()) : put.key().equals(delete.key());
+            case StoreOperation.Append _,
+                    StoreOperation.Import _,
+                    StoreOperation.Replace _,
+                    StoreOperation.Remove _,
+                    StoreOperation.Trim _,
+                    StoreOperation.Expire _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Clear _,
+                    StoreOperation.Notice _ -> false;
+        };
     }
 
     /** A record of exactly the time of a trim is kept, because its sequence number is not known here. */
     private static boolean ends(StoreOperation change, StoreOperation.Listing listing, long time) {
-        return change instanceof StoreOperation.DeleteOwner
-                || (change instanceof StoreOperation.Remove remove
-                        && remove.archive().equals(listing.entry().archive())
-                        && remove.id().equals(listing.id()))
-                || (change instanceof StoreOperation.Trim trim
-                        && trim.archive().equals(listing.entry().archive())
-                        && time < trim.time());
+        return switch (change) {
+            case StoreOperation.DeleteOwner _ -> true;
+            case StoreOperation.Remove remove ->
+                remove.archive().equals(listing.entry().archive())
+                        && remove.id().equals(listing.id());
+            case StoreOperation.Trim trim ->
+                trim.archive().equals(listing.entry().archive()) && time < trim.time();
+            case StoreOperation.Append _,
+                    StoreOperation.Import _,
+                    StoreOperation.Replace _,
+                    StoreOperation.Expire _,
+                    StoreOperation.Evict _,
+                    StoreOperation.Put _,
+                    StoreOperation.Delete _,
+                    StoreOperation.Clear _,
+                    StoreOperation.Notice _ -> false;
+        };
     }
 }

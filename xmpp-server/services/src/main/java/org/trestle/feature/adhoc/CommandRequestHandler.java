@@ -106,18 +106,24 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
                 LOG.warn("command {} failed: {}", command.node(), failed.toString());
                 sessions.close(session);
                 request.refuse(StanzaError.of(Condition.INTERNAL_SERVER_ERROR));
-            } else if (next instanceof FormRequest formRequest) {
-                session.push(formRequest);
-                ask(session);
-            } else if (next instanceof AdHocStep.Done done) {
-                sessions.close(session);
-                answer(session, "completed", null, done.payload(), done.failure());
-            } else if (next instanceof AdHocStep.Refused refused) {
-                if (session.current() == null) {
-                    sessions.close(session);
+                return;
+            }
+            switch (next) {
+                case FormRequest formRequest -> {
+                    session.push(formRequest);
+                    ask(session);
                 }
-                session.release(sessions.now());
-                request.refuse(refused.error());
+                case AdHocStep.Done done -> {
+                    sessions.close(session);
+                    answer(session, "completed", null, done.payload(), done.failure());
+                }
+                case AdHocStep.Refused refused -> {
+                    if (session.current() == null) {
+                        sessions.close(session);
+                    }
+                    session.release(sessions.now());
+                    request.refuse(refused.error());
+                }
             }
         });
     }

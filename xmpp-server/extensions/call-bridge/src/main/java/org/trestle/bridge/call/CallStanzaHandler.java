@@ -146,16 +146,26 @@ public final class CallStanzaHandler {
             refuse(stanza, RATE_LIMITED);
         } else if (stanza.payload().length > MAX_STANZA_BYTES) {
             refuseInvalid(stanza, from, Condition.BAD_REQUEST, "the stanza exceeds " + MAX_STANZA_BYTES + " bytes");
-        } else if (stanza instanceof Presence presence) {
-            if (presence.type() == Presence.Type.AVAILABLE && from instanceof FullJid client) {
-                presence(presence, client, call, sender);
+        } else {
+            dispatch(stanza, from, call, sender);
+        }
+    }
+
+    private void dispatch(Stanza stanza, Jid from, @Nullable HostedCall call, @Nullable CallParticipant sender) {
+        switch (stanza) {
+            case Presence presence -> {
+                if (presence.type() == Presence.Type.AVAILABLE && from instanceof FullJid client) {
+                    presence(presence, client, call, sender);
+                }
             }
-        } else if (call == null || sender == null || sender.isWaiting()) {
-            refuse(stanza, NOT_IN_CALL);
-        } else if (stanza instanceof Message message && !message.isError()) {
-            chat(message, call, sender);
-        } else if (stanza instanceof Iq iq) {
-            iq(iq, call, sender);
+            case Message message
+            when call != null && sender != null && !sender.isWaiting() -> {
+                if (!message.isError()) {
+                    chat(message, call, sender);
+                }
+            }
+            case Iq iq when call != null && sender != null && !sender.isWaiting() -> iq(iq, call, sender);
+            case Message _, Iq _ -> refuse(stanza, NOT_IN_CALL);
         }
     }
 

@@ -127,27 +127,39 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
     }
 
     private void handle(NodeTunnel sender, ControlMessage message) {
-        if (message instanceof ControlMessage.Heartbeat heartbeat) {
-            edge.nodes().heartbeat(sender, heartbeat.accepting());
-            reply(new ControlMessage.HeartbeatReply(
-                    heartbeat.stamp(),
-                    System.currentTimeMillis(),
-                    edge.relay().isRunning(),
-                    edge.nodes().isForeign(sender)));
-            checkLogins(sender);
-        } else if (message instanceof ControlMessage.CorrectLogins corrections
-                && !edge.nodes().isForeign(sender)) {
-            edge.relay().revokedLogins().correct(corrections.revoked());
-        } else if (message instanceof ControlMessage.Configure configure) {
-            edge.nodes().configure(sender, configure.policy());
-        } else if (message instanceof ControlMessage.Decline decline) {
-            edge.nodes().retryElsewhere(sender, decline.ticket());
-        } else if (message instanceof ControlMessage.Connect request) {
-            edge.outbound().connect(sender, request);
-        } else if (message instanceof ControlMessage.StatusRequest request) {
-            reply(new ControlMessage.Status(edge.report().apply(request)));
-        } else if (message instanceof ControlMessage.Revoke && !edge.nodes().isForeign(sender)) {
-            edge.nodes().revoke("this edge was removed from its cluster");
+        switch (message) {
+            case ControlMessage.Heartbeat heartbeat -> {
+                edge.nodes().heartbeat(sender, heartbeat.accepting());
+                reply(new ControlMessage.HeartbeatReply(
+                        heartbeat.stamp(),
+                        System.currentTimeMillis(),
+                        edge.relay().isRunning(),
+                        edge.nodes().isForeign(sender)));
+                checkLogins(sender);
+            }
+            case ControlMessage.CorrectLogins corrections
+            when !edge.nodes().isForeign(sender) -> edge.relay().revokedLogins().correct(corrections.revoked());
+            case ControlMessage.Configure configure -> edge.nodes().configure(sender, configure.policy());
+            case ControlMessage.Decline decline -> edge.nodes().retryElsewhere(sender, decline.ticket());
+            case ControlMessage.Connect request -> edge.outbound().connect(sender, request);
+            case ControlMessage.StatusRequest request ->
+                reply(new ControlMessage.Status(edge.report().apply(request)));
+            case ControlMessage.Revoke _
+            when !edge.nodes().isForeign(sender) -> edge.nodes().revoke("this edge was removed from its cluster");
+            case ControlMessage.CorrectLogins _, ControlMessage.Revoke _ -> {
+                // A node of another cluster may not send these.
+            }
+            case ControlMessage.Enroll _,
+                    ControlMessage.Hello _,
+                    ControlMessage.Welcome _,
+                    ControlMessage.Refused _,
+                    ControlMessage.HeartbeatReply _,
+                    ControlMessage.CheckLogins _,
+                    ControlMessage.Open _,
+                    ControlMessage.Connected _,
+                    ControlMessage.Status _ -> {
+                // These belong to the greeting, or only an edge sends them.
+            }
         }
     }
 

@@ -87,18 +87,18 @@ public final class RoomBroadcaster {
         }
         for (RoomEvent event : broadcastEvents.events()) {
             delivery.nextEvent();
-            if (event instanceof GroupMessage groupMessage) {
-                groupMessage(live, groupMessage, row, origin.number(), broadcastEvents.archiveId());
-            } else if (event instanceof Joined joined) {
-                joined(live, joined, origin);
-            } else if (event instanceof PresenceChanged changed) {
-                changed(live, changed, origin);
-            } else if (event instanceof Left left) {
-                left(live, left, origin);
-            } else if (event instanceof Reconfigured now) {
-                Payload content = Payload.of(MucElements.user(null, now.codes(), null));
-                delivery.all(
-                        live, to -> new Message(Message.Type.GROUPCHAT, to.jid(), live.address(), null, null, content));
+            switch (event) {
+                case GroupMessage groupMessage ->
+                    groupMessage(live, groupMessage, row, origin.number(), broadcastEvents.archiveId());
+                case Joined joined -> joined(live, joined, origin);
+                case PresenceChanged changed -> changed(live, changed, origin);
+                case Left left -> left(live, left, origin);
+                case Reconfigured now -> {
+                    Payload content = Payload.of(MucElements.user(null, now.codes(), null));
+                    delivery.all(
+                            live,
+                            to -> new Message(Message.Type.GROUPCHAT, to.jid(), live.address(), null, null, content));
+                }
             }
         }
         for (String nick : live.visibilityChanges()) {
@@ -182,14 +182,12 @@ public final class RoomBroadcaster {
 
     /** Records the sequence number of the presence that has caused this event, so that a resent copy is dropped. */
     private void recordPresence(LiveRoom live, RoomEvent event, int number) {
-        Occupant sender = null;
-        if (event instanceof Joined joined) {
-            sender = live.occupantOf(joined.session());
-        } else if (event instanceof PresenceChanged changed) {
-            sender = live.byNickname(changed.nick());
-        } else if (event instanceof Left left) {
-            sender = left.who();
-        }
+        Occupant sender = switch (event) {
+            case Joined joined -> live.occupantOf(joined.session());
+            case PresenceChanged changed -> live.byNickname(changed.nick());
+            case Left left -> left.who();
+            case GroupMessage _, Reconfigured _ -> null;
+        };
         if (sender != null && live.occupantOf(sender.session()) != null) {
             live.recordPresence(sender.session(), number);
         } else if (sender != null) {

@@ -93,41 +93,54 @@ public sealed interface RoomEvent {
     }
 
     private static void write(RoomEvent event, DataOutputStream out) throws IOException {
-        if (event instanceof GroupMessage notification) {
-            out.writeByte(0);
-            out.writeUTF(notification.nick);
-            out.writeUTF(notification.session);
-            out.writeUTF(notification.occupant);
-            out.writeUTF(notification.id);
-            out.writeUTF(notification.lang);
-            out.writeLong(notification.at);
-            VersionedEncoding.bytes(out, notification.content);
-        } else if (event instanceof Joined joined) {
-            out.writeByte(1);
-            out.writeUTF(joined.session);
-            codes(out, joined.codes);
-            joined.history.write(out);
-        } else if (event instanceof PresenceChanged changed) {
-            out.writeByte(2);
-            out.writeUTF(changed.nick);
-            codes(out, changed.codes);
-            reason(out, changed.reason);
-        } else if (event instanceof Left left) {
-            out.writeByte(3);
-            out.writeUTF(left.who.keySuffix());
-            // Store the departing occupant's presence only for a kick (status code 307). Listeners need the presence
-            // only in that case, to read the occupant's display name.
-            VersionedEncoding.bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
-            out.writeBoolean(left.nicknameRetained);
-            out.writeUTF(left.affiliation.value());
-            codes(out, left.codes);
-            reason(out, left.reason);
-            out.writeUTF(left.newNick);
-            VersionedEncoding.bytes(out, left.content);
-            out.writeUTF(left.extraXml);
-        } else if (event instanceof Reconfigured reconfigured) {
-            out.writeByte(4);
-            codes(out, reconfigured.codes);
+        switch (event) {
+            case GroupMessage(var nick, var session, var occupant, var id, var lang, var content, var at) -> {
+                out.writeByte(0);
+                out.writeUTF(nick);
+                out.writeUTF(session);
+                out.writeUTF(occupant);
+                out.writeUTF(id);
+                out.writeUTF(lang);
+                out.writeLong(at);
+                VersionedEncoding.bytes(out, content);
+            }
+            case Joined(var session, var codes, var history) -> {
+                out.writeByte(1);
+                out.writeUTF(session);
+                codes(out, codes);
+                history.write(out);
+            }
+            case PresenceChanged(var nick, var codes, var reason) -> {
+                out.writeByte(2);
+                out.writeUTF(nick);
+                codes(out, codes);
+                reason(out, reason);
+            }
+            case Left(
+                    var who,
+                    var nicknameRetained,
+                    var affiliation,
+                    var codes,
+                    var reason,
+                    var newNick,
+                    var content,
+                    var extraXml) -> {
+                out.writeByte(3);
+                out.writeUTF(who.keySuffix());
+                // Listeners need the occupant's presence only for a kick (status code 307), to read the display name.
+                VersionedEncoding.bytes(out, (codes.contains(307) ? who : who.with(new byte[0])).encode());
+                out.writeBoolean(nicknameRetained);
+                out.writeUTF(affiliation.value());
+                codes(out, codes);
+                reason(out, reason);
+                out.writeUTF(newNick);
+                VersionedEncoding.bytes(out, content);
+                out.writeUTF(extraXml);
+            }
+            case Reconfigured(var codes) -> {
+                out.writeByte(4);
+                codes(out, codes);
+            }
         }
     }
 

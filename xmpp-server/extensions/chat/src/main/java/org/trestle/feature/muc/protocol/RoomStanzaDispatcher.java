@@ -131,17 +131,19 @@ public final class RoomStanzaDispatcher {
 
     /** Returns the path that {@link #handle} takes for this stanza. */
     public StanzaPath pathOf(Stanza stanza, Jid to) {
-        if (stanza instanceof Presence || (stanza instanceof Message && stanza.isError())) {
-            return StanzaPath.ROOM_CHANGE;
-        }
-        if (stanza instanceof Iq iq && !(to instanceof FullJid)) {
-            return iq.type() == Iq.Type.SET && !iq.content().hasChild("query", ArchiveRequest.NAMESPACE)
-                    ? StanzaPath.CHANGE
-                    : StanzaPath.ROOM_QUERY;
-        }
-        if (!(stanza instanceof Message message && to instanceof BareJid room)) {
-            return StanzaPath.FORWARDED;
-        }
+        return switch (stanza) {
+            case Presence _ -> StanzaPath.ROOM_CHANGE;
+            case Message message when message.isError() -> StanzaPath.ROOM_CHANGE;
+            case Message message -> to instanceof BareJid room ? pathToRoom(message, room) : StanzaPath.FORWARDED;
+            case Iq _ when to instanceof FullJid -> StanzaPath.FORWARDED;
+            case Iq iq ->
+                iq.type() == Iq.Type.SET && !iq.content().hasChild("query", ArchiveRequest.NAMESPACE)
+                        ? StanzaPath.CHANGE
+                        : StanzaPath.ROOM_QUERY;
+        };
+    }
+
+    private StanzaPath pathToRoom(Message message, BareJid room) {
         if (message.type() != Message.Type.GROUPCHAT) {
             return StanzaPath.CHANGE;
         }
@@ -157,14 +159,18 @@ public final class RoomStanzaDispatcher {
         if (to.local() == null) {
             return stanza instanceof Iq && stanza.content().hasChild("query", RoomDiscovery.INFO) ? List.of() : null;
         }
-        if (to instanceof FullJid || stanza instanceof Presence) {
+        if (to instanceof FullJid) {
             return List.of();
         }
-        if (stanza instanceof Message message) {
-            return message.type() == Message.Type.GROUPCHAT ? List.of() : null;
-        }
-        Element query =
-                stanza.content().hasChild("query", MucElements.ADMIN) ? stanza.child("query", MucElements.ADMIN) : null;
+        return switch (stanza) {
+            case Presence _ -> List.of();
+            case Message message -> message.type() == Message.Type.GROUPCHAT ? List.of() : null;
+            case Iq iq -> usersNamedBy(iq);
+        };
+    }
+
+    private static @Nullable List<Jid> usersNamedBy(Iq iq) {
+        Element query = iq.content().hasChild("query", MucElements.ADMIN) ? iq.child("query", MucElements.ADMIN) : null;
         List<Jid> named = query == null
                 ? List.of()
                 : query.children().stream()
@@ -192,30 +198,30 @@ public final class RoomStanzaDispatcher {
         }
         try {
             committer.admit(stanza, sender);
-            if (stanza instanceof Presence presence) {
-                presence(
-                        new Presence(
-                                presence.type(),
-                                presence.to(),
-                                presence.from(),
-                                presence.id(),
-                                presence.lang(),
-                                permitted(stanza, to)),
-                        to,
-                        sender);
-            } else if (stanza instanceof Message message) {
-                message(
-                        new Message(
-                                message.type(),
-                                message.to(),
-                                message.from(),
-                                message.id(),
-                                message.lang(),
-                                permitted(stanza, to)),
-                        to,
-                        sender);
-            } else {
-                queries.handle((Iq) stanza, to, sender);
+            switch (stanza) {
+                case Presence presence ->
+                    presence(
+                            new Presence(
+                                    presence.type(),
+                                    presence.to(),
+                                    presence.from(),
+                                    presence.id(),
+                                    presence.lang(),
+                                    permitted(stanza, to)),
+                            to,
+                            sender);
+                case Message message ->
+                    message(
+                            new Message(
+                                    message.type(),
+                                    message.to(),
+                                    message.from(),
+                                    message.id(),
+                                    message.lang(),
+                                    permitted(stanza, to)),
+                            to,
+                            sender);
+                case Iq iq -> queries.handle(iq, to, sender);
             }
         } catch (RoomException refused) {
             committer.refuseCurrent(stanza, sender, refused);

@@ -88,18 +88,21 @@ public record UploadRecord(
             out.writeLong(size);
             out.writeLong(created.toEpochMilli());
             out.writeBoolean(state instanceof Stored);
-            if (state instanceof Stored stored) {
-                out.writeUTF(stored.blob());
-                out.writeUTF(stored.sha256());
-                out.writeBoolean(stored.inS3());
-                out.writeByte(stored.holders().size());
-                for (NodeId holder : stored.holders()) {
-                    out.writeUTF(holder.value());
+            switch (state) {
+                case Stored stored -> {
+                    out.writeUTF(stored.blob());
+                    out.writeUTF(stored.sha256());
+                    out.writeBoolean(stored.inS3());
+                    out.writeByte(stored.holders().size());
+                    for (NodeId holder : stored.holders()) {
+                        out.writeUTF(holder.value());
+                    }
                 }
-            } else if (state instanceof Reserved reserved) {
-                out.writeUTF(reserved.token());
-                out.writeLong(reserved.deadline().toEpochMilli());
-                out.writeUTF(reserved.credential().encode());
+                case Reserved reserved -> {
+                    out.writeUTF(reserved.token());
+                    out.writeLong(reserved.deadline().toEpochMilli());
+                    out.writeUTF(reserved.credential().encode());
+                }
             }
         });
     }

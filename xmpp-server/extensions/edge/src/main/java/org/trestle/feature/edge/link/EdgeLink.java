@@ -322,26 +322,54 @@ final class EdgeLink {
             silence = Duration.ZERO;
             heartbeatNanos = System.nanoTime() - HEARTBEAT_INTERVAL.toNanos();
             synchronize();
-        } else if (!welcomed) {
-            return;
-        } else if (message instanceof ControlMessage.HeartbeatReply reply && unansweredHeartbeats > 0) {
-            unansweredHeartbeats--;
-            heartbeatReply(reply);
-        } else if (message instanceof ControlMessage.CheckLogins check && mayCheckLogins) {
-            mayCheckLogins = false;
-            correctLogins(check.revoked());
-        } else if (message instanceof ControlMessage.Open request) {
-            data.dial(
-                    edge, request, () -> node.loop().execute(() -> send(new ControlMessage.Decline(request.ticket()))));
-        } else if (message instanceof ControlMessage.Connected result) {
-            CompletableFuture<Void> request = connectRequests.remove(result.ticket());
-            if (request != null && result.failure().isEmpty()) {
-                request.complete(null);
-            } else if (request != null) {
-                request.completeExceptionally(new IOException(ServerStreamElements.printable(result.failure())));
+        } else if (welcomed) {
+            handle(message);
+        }
+    }
+
+    private void handle(ControlMessage message) {
+        switch (message) {
+            case ControlMessage.HeartbeatReply reply
+            when unansweredHeartbeats > 0 -> {
+                unansweredHeartbeats--;
+                heartbeatReply(reply);
             }
-        } else if (message instanceof ControlMessage.Status status && !statusRequests.isEmpty()) {
-            statusRequests.remove().complete(status.report());
+            case ControlMessage.CheckLogins check
+            when mayCheckLogins -> {
+                mayCheckLogins = false;
+                correctLogins(check.revoked());
+            }
+            case ControlMessage.Open request ->
+                data.dial(
+                        edge,
+                        request,
+                        () -> node.loop().execute(() -> send(new ControlMessage.Decline(request.ticket()))));
+            case ControlMessage.Connected result -> {
+                CompletableFuture<Void> request = connectRequests.remove(result.ticket());
+                if (request != null && result.failure().isEmpty()) {
+                    request.complete(null);
+                } else if (request != null) {
+                    request.completeExceptionally(new IOException(ServerStreamElements.printable(result.failure())));
+                }
+            }
+            case ControlMessage.Status status
+            when !statusRequests.isEmpty() -> statusRequests.remove().complete(status.report());
+            case ControlMessage.HeartbeatReply _, ControlMessage.CheckLogins _, ControlMessage.Status _ -> {
+                // The edge has sent more of these than it may.
+            }
+            case ControlMessage.Enroll _,
+                    ControlMessage.Hello _,
+                    ControlMessage.Welcome _,
+                    ControlMessage.Refused _,
+                    ControlMessage.Heartbeat _,
+                    ControlMessage.CorrectLogins _,
+                    ControlMessage.Configure _,
+                    ControlMessage.Decline _,
+                    ControlMessage.Connect _,
+                    ControlMessage.StatusRequest _,
+                    ControlMessage.Revoke _ -> {
+                // These belong to the greeting, or only a node sends them.
+            }
         }
     }
 

@@ -223,20 +223,24 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             if (token instanceof Token.Close) {
                 channel.close();
             }
-        } else if (token instanceof Token.Child child) {
-            if (child.tag().is("error", Namespaces.STREAM)) {
-                peerError = ServerStreamElements.describe(child.element());
-                close(null, "the peer ended the stream: " + peerError);
-            } else {
-                current.element(child);
+            return;
+        }
+        switch (token) {
+            case Token.Child child -> {
+                if (child.tag().is("error", Namespaces.STREAM)) {
+                    peerError = ServerStreamElements.describe(child.element());
+                    close(null, "the peer ended the stream: " + peerError);
+                } else {
+                    current.element(child);
+                }
             }
-        } else if (token instanceof Token.Header header) {
-            current.header(header.tag());
-        } else if (token instanceof Token.Violation violation) {
-            fail(StreamError.Condition.valueOf(violation.rule().name()), violation.text());
-        } else {
-            close(null, "the peer closed the stream");
-            output.flush().addListener(ChannelFutureListener.CLOSE);
+            case Token.Header header -> current.header(header.tag());
+            case Token.Violation violation ->
+                fail(StreamError.Condition.valueOf(violation.rule().name()), violation.text());
+            case Token.Close _ -> {
+                close(null, "the peer closed the stream");
+                output.flush().addListener(ChannelFutureListener.CLOSE);
+            }
         }
     }
 
