@@ -29,7 +29,7 @@ final class ControlConnectionTest {
         assertEquals(
                 List.of(new LinkFailure(
                         LinkFailure.Kind.OUTDATED,
-                        "is refused: the edge runs a release before 1.6.0, and must be upgraded")),
+                        "is refused: the edge runs a release before 1.7.0, and must be upgraded")),
                 events);
     }
 }
