@@ -190,7 +190,7 @@ final class AccountImport {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, row.version());
                 AlternateScramKeyStore.write(change, account.getKey(), account.getValue(), tables);
                 if (batch.newPasswords().contains(account.getKey())) {
-                    new CredentialRevocations(tables).revokeAll(change, account.getKey());
+                    new CredentialRevocations(tables).revokeForNewPassword(change, account.getKey());
                 }
                 replacedPasswords.add(oldKeys, account.getKey(), account.getValue(), earlierKeys(row));
                 changed++;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
@@ -49,13 +50,22 @@ public final class CredentialRevocations {
 
     /** Returns whether the credential or its device password was revoked, or its account is disabled or suspended. */
     public boolean isRevoked(String jid, LoginCredential credential) {
-        return RevocationRecord.decode(tables.get(TABLE, jid)).covers(credential)
-                || (!credential.devicePassword().isEmpty()
-                        && tables.get(
-                                        DevicePasswordStore.TABLE,
-                                        DevicePasswordStore.key(jid, credential.devicePassword()))
-                                == null)
-                || isBarred(jid);
+        return causeOf(jid, credential) != null;
+    }
+
+    /** Returns why the credential {@linkplain #isRevoked is revoked}, or null if it is valid. */
+    public @Nullable RevocationCause causeOf(String jid, LoginCredential credential) {
+        AccountStatus status = AccountStatus.decode(tables.get(AccountStatus.TABLE, jid));
+        if (status.isDisabledOrSuspended()) {
+            return status.disabled() ? RevocationCause.DISABLED : RevocationCause.SUSPENDED;
+        }
+        RevocationCause cause = RevocationRecord.decode(tables.get(TABLE, jid)).causeFor(credential);
+        String password = credential.devicePassword();
+        return cause == null
+                        && !password.isEmpty()
+                        && tables.get(DevicePasswordStore.TABLE, DevicePasswordStore.key(jid, password)) == null
+                ? RevocationCause.DEVICE_PASSWORD_ENDED
+                : cause;
     }
 
     /** Returns whether the account is disabled or suspended, for a grant that depends on the account and not on one login. */
@@ -173,14 +183,23 @@ public final class CredentialRevocations {
 
     /** Adds the revocation of all credentials, FAST tokens and browser sessions of an account to a change. */
     Change.Builder revokeAll(Change.Builder change, String jid) {
+        return revokeAll(change, jid, record -> record.withAllExcept(""));
+    }
+
+    /** Like {@link #revokeAll}, for a change that sets a new password. */
+    Change.Builder revokeForNewPassword(Change.Builder change, String jid) {
+        return revokeAll(change, jid, record -> record.withNewPassword(""));
+    }
+
+    private Change.Builder revokeAll(Change.Builder change, String jid, UnaryOperator<RevocationRecord> revocation) {
         Row row = tables.get(TABLE, jid);
-        write(change, jid, row, RevocationRecord.decode(row).withAllExcept(""));
+        write(change, jid, row, revocation.apply(RevocationRecord.decode(row)));
         DevicePasswordStore.revokeExpiring(change, tables, jid);
         return FastTokenStore.revokeAll(change, tables, jid);
     }
 
     /**
-     * Like {@link #revokeAll}, but keeps the login {@code requester} valid. Returns null if that login is already
+     * Like {@link #revokeForNewPassword}, but keeps the login {@code requester} valid. Returns null if that login is already
      * revoked. If it is revoked before the change is applied, the change is rejected.
      */
     Change.@Nullable Builder revokeOthers(Change.Builder change, String jid, LoginCredential requester) {
@@ -188,7 +207,7 @@ public final class CredentialRevocations {
         if (isRevoked(jid, requester)) {
             return null;
         }
-        write(change, jid, row, RevocationRecord.decode(row).withAllExcept(requester.login()));
+        write(change, jid, row, RevocationRecord.decode(row).withNewPassword(requester.login()));
         return FastTokenStore.revokeAll(change, tables, jid);
     }
 

@@ -166,13 +166,15 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Void> passwd(String jid, String password) {
-        return updates.passwd(jid, password, key -> revocations.revokeAll(Change.of(), key));
+        return updates.passwd(jid, password, key -> revocations.revokeForNewPassword(Change.of(), key));
     }
 
     @Override
     public CompletionStage<Void> passwd(String jid, String password, Change also) {
         return updates.passwd(
-                jid, password, key -> revocations.revokeAll(Change.of().add(also), key));
+                jid,
+                password,
+                key -> revocations.revokeForNewPassword(Change.of().add(also), key));
     }
 
     @Override

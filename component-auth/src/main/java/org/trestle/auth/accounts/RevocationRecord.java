@@ -22,13 +22,25 @@ record RevocationRecord(long generation, long minGeneration, String exemptLogin,
     /** The maximum number of devices in a row. Dropping the oldest entry revokes all credentials that are older than it. */
     static final int MAX_DEVICES = 64;
 
+    /** The entry among the devices that equals {@code minGeneration} if a new password has raised that. No device has this name. */
+    private static final String NEW_PASSWORD = "#new-password";
+
     private static final RevocationRecord NONE = new RevocationRecord(0, 0, "", Map.of());
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    boolean covers(LoginCredential credential) {
+    /** Returns why this record revokes the credential, or null if it does not. */
+    @Nullable
+    RevocationCause causeFor(LoginCredential credential) {
+        if (credential.generation() < devices.getOrDefault(credential.device(), 0L)) {
+            return RevocationCause.DEVICE_REVOKED;
+        }
         boolean exempt = !exemptLogin.isEmpty() && exemptLogin.equals(credential.login());
-        return (credential.generation() < minGeneration && !exempt)
-                || credential.generation() < devices.getOrDefault(credential.device(), 0L);
+        if (credential.generation() >= minGeneration || exempt) {
+            return null;
+        }
+        return devices.getOrDefault(NEW_PASSWORD, 0L) == minGeneration
+                ? RevocationCause.PASSWORD_CHANGED
+                : RevocationCause.ALL_REVOKED;
     }
 
     /** Returns the generation that began when the source last ended, or 0. */
@@ -44,6 +56,14 @@ record RevocationRecord(long generation, long minGeneration, String exemptLogin,
                 generation + 1,
                 login,
                 demotion == 0 ? Map.of() : Map.of(GrantSource.ADMIN_ROLE.key, demotion));
+    }
+
+    /** Like {@link #withAllExcept}, and records that a new password is the cause. */
+    RevocationRecord withNewPassword(String login) {
+        RevocationRecord revoked = withAllExcept(login);
+        Map<String, Long> all = new LinkedHashMap<>(revoked.devices);
+        all.put(NEW_PASSWORD, revoked.minGeneration);
+        return new RevocationRecord(revoked.generation, revoked.minGeneration, login, all);
     }
 
     RevocationRecord withDevices(Collection<String> loggedOut) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.auth.accounts.RevocationCause;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -28,10 +29,6 @@ import org.trestle.xmpp.stream.c2s.UnboundLogin;
  * present state}. Thread-safe.
  */
 public final class RevocationEnforcer implements AutoCloseable {
-    private static final StreamError LOGGED_OUT = StreamError.of(
-            StreamError.Condition.POLICY_VIOLATION,
-            "this device was logged out, the password was changed, or the account was disabled");
-
     private static final StreamError REMOVED =
             StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed");
 
@@ -79,8 +76,10 @@ public final class RevocationEnforcer implements AutoCloseable {
         if (SessionLogin.hasAccountEnded(cluster.tables(), jid, attributes)) {
             return REMOVED;
         }
-        if (revocations.isRevoked(jid.bareJid().toString(), SessionLogin.credentialOf(attributes, jid, session))) {
-            return LOGGED_OUT;
+        RevocationCause cause =
+                revocations.causeOf(jid.bareJid().toString(), SessionLogin.credentialOf(attributes, jid, session));
+        if (cause != null) {
+            return loggedOut(cause);
         }
         return isLocalDomain.test(jid.domain()) ? null : domainGone(jid.domain());
     }
@@ -93,6 +92,12 @@ public final class RevocationEnforcer implements AutoCloseable {
                 endpoint.close(error);
             }
         }
+    }
+
+    /** The web pages recognize the beginning of this text. */
+    private static StreamError loggedOut(RevocationCause cause) {
+        return StreamError.of(
+                StreamError.Condition.POLICY_VIOLATION, "this device was logged out, because " + cause.description());
     }
 
     private static StreamError domainGone(String domain) {
@@ -155,8 +160,9 @@ public final class RevocationEnforcer implements AutoCloseable {
         }
 
         void check() {
-            if (revocations.isRevoked(account, credential)) {
-                end(LOGGED_OUT);
+            RevocationCause cause = revocations.causeOf(account, credential);
+            if (cause != null) {
+                end(loggedOut(cause));
             }
         }
 

@@ -145,7 +145,15 @@ final class RevocationTest extends RealServers {
         revocation.apply(accounts, PHONE);
         done(StoredAdministrators.grantRole(cluster.node(0).tables, ALICE));
 
-        String reason = revocation == Revocation.DELETION ? "account was removed" : "device was logged out";
+        String reason = switch (revocation) {
+            case DELETION -> "account was removed";
+            case DEVICE_LOGOUT -> "device was logged out, because the user or an administrator has revoked it";
+            case LOGOUT_OF_ALL_DEVICES -> "device was logged out, because all logins";
+            case PASSWORD_RESET, PASSWORD_CHANGE_ON_ANOTHER_DEVICE, PASSWORD_IMPORT ->
+                "device was logged out, because the password was changed";
+            // The account is enabled again at once, perhaps before a node has looked at it.
+            case DISABLING -> "device was logged out, because (?:the account was disabled|all logins)";
+        };
         moved.until("<stream:error>");
         for (Wire stream : List.of(bound, waiting)) {
             stream.until("<stream:error>.*" + reason);
