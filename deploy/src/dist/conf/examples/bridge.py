@@ -8,15 +8,20 @@ The calls are kept in memory, and outlast every connection.
 It needs Python 3.11 and slixmpp 1.8 or newer:
 
     python3 bridge.py cb1.example.com cb1.secret xmpp1:5223 xmpp2:5223 xmpp3:5223
+
+Without a list of nodes, it finds them in the SRV records of the XMPP domain.
 """
 
 import argparse
 import asyncio
 import copy
 import logging
+import signal
 import ssl
-from collections import deque
+import time
+from contextlib import suppress
 from dataclasses import dataclass
+from importlib import import_module
 from pathlib import Path
 from typing import Any, cast
 from urllib.parse import urlsplit
@@ -34,11 +39,13 @@ EXTDISCO = "urn:xmpp:extdisco:2"
 MUC = "http://jabber.org/protocol/muc"
 MUC_USER = MUC + "#user"
 PING = "urn:xmpp:ping"
+SELF_PING = MUC + "#self-ping-optimization"
 
 CONNECTIONS = 2
 PING_INTERVAL_SECONDS = 1
 TIMEOUT_SECONDS = 5
 RETRY_SECONDS = 0.5
+LOOKUP_INTERVAL_SECONDS = 30
 
 MAX_CALLS = 1000
 MAX_CALLS_PER_ACCOUNT = 20
@@ -110,10 +117,30 @@ class Connection(ComponentXMPP):
             if pings.done():
                 pings.result()
             raise ConnectionError(self.cause)
+        except asyncio.CancelledError:
+            await self.close_stream()
+            raise
         finally:
             self.abort()
             for task in (writer, pings, ended):
                 task.cancel()
+
+    async def close_stream(self) -> None:
+        """Tells the cluster that the program ends, so that it ends the calls at once.
+
+        Behind a proxy, a closed socket might only mean that the proxy has restarted.
+        """
+        if self.transport:
+            self.send_raw(self.stream_footer)
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self.ended.wait(), TIMEOUT_SECONDS)
+
+    def abort(self) -> None:
+        # slixmpp closes the transport before it aborts it, and may do both twice. With
+        # TLS, asyncio then fails with a traceback.
+        transport, self.transport = self.transport, None
+        if transport:
+            transport.abort()
 
     async def log_in_and_ping(self, node: Node) -> None:
         async with asyncio.timeout(TIMEOUT_SECONDS):
@@ -258,11 +285,14 @@ class Calls:
         sender = self.sender_of(iq)
         request = iq.xml[0].tag if len(iq.xml) else ""
         if iq["to"].resource:
-            # Participants negotiate their media with Jingle, which passes unchanged.
-            if sender:
-                self.forward_to_occupant(iq, sender)
-            else:
+            if not sender:
                 refuse(iq, "not-acceptable")
+            elif iq["to"] == sender.address and is_ping(iq):
+                # A client, or the cluster, asks whether it is still here (XEP-0410).
+                send(iq.reply())
+            else:
+                # Participants negotiate media with Jingle, which passes unchanged.
+                self.forward_to_occupant(iq, sender)
         elif iq["type"] not in ("get", "set"):
             return
         elif request == f"{{{EXTDISCO}}}services":
@@ -280,10 +310,10 @@ class Calls:
             reply = iq.reply()
             info = SubElement(reply.xml, request)
             SubElement(info, f"{{{DISCO}}}identity", category="conference", type="text")
-            for feature in (DISCO, EXTDISCO, MUC, PING):
+            for feature in (DISCO, EXTDISCO, MUC, PING, SELF_PING):
                 SubElement(info, f"{{{DISCO}}}feature", var=feature)
             send(reply)
-        elif request == f"{{{PING}}}ping":
+        elif is_ping(iq):
             send(iq.reply())
         else:
             refuse(iq, "service-unavailable")
@@ -320,6 +350,10 @@ class Calls:
     def find(self, address: JID) -> Participant | None:
         call = self.calls.get(address.bare, {})
         return next((each for each in call.values() if each.address == address), None)
+
+
+def is_ping(iq: Iq) -> bool:
+    return iq["type"] == "get" and iq.xml.find(f"{{{PING}}}ping") is not None
 
 
 def payload_of(stanza: StanzaBase) -> list[Element]:
@@ -367,25 +401,75 @@ def send(stanza: StanzaBase) -> None:
     cast(Connection, stanza.stream).send(stanza)
 
 
-async def keep_connected(settings: Settings, calls: Calls, unused: deque[Node]) -> None:
+class Nodes:
+    """The nodes of the cluster. Each has at most one of the connections."""
+
+    def __init__(self, known: list[Node]) -> None:
+        self.known = known
+        self.used: set[Node] = set()
+        self.released_at: dict[Node, float] = {}
+
+    def acquire(self) -> Node | None:
+        """Returns the free node whose last connection has ended longest ago."""
+        free = [node for node in self.known if node not in self.used]
+        if not free:
+            return None
+        node = min(free, key=lambda each: self.released_at.get(each, 0))
+        self.used.add(node)
+        return node
+
+    def release(self, node: Node) -> None:
+        self.used.remove(node)
+        self.released_at[node] = time.monotonic()
+
+    async def follow_srv_records(self, domain: str) -> None:
+        """Keeps the list current. If a lookup fails, the last result stays in use."""
+        aiodns = import_module("aiodns")  # slixmpp uses it too. It has no types.
+        name, resolver = f"_xmpp-component._tcp.{domain}", aiodns.DNSResolver()
+        while True:
+            try:
+                records = list(await resolver.query(name, "SRV"))
+                # Trestle's records have equal weights. The target "." means no service.
+                self.known = [
+                    Node(record.host, record.port)
+                    for record in sorted(records, key=lambda each: int(each.priority))
+                    if record.host.strip(".")
+                ]
+                failure = "it lists no node"
+            except aiodns.error.DNSError as error:
+                failure = error.args[-1]
+            if not self.known:
+                log.warning("cannot find the nodes with %s: %s", name, failure)
+            pause = LOOKUP_INTERVAL_SECONDS if self.known else TIMEOUT_SECONDS
+            await asyncio.sleep(pause)
+
+
+async def keep_connected(settings: Settings, calls: Calls, nodes: Nodes) -> None:
     """Keeps one connection, to a node that no other connection uses."""
     while True:
-        node = unused.popleft()
-        try:
-            await Connection(settings, calls).run(node)
-        except OSError as failure:
-            log.warning("no connection to %s: %s", node, str(failure) or "no answer")
-        unused.append(node)
+        if node := nodes.acquire():
+            try:
+                await Connection(settings, calls).run(node)
+            except OSError as failure:
+                cause = str(failure) or "no answer"
+                log.warning("no connection to %s: %s", node, cause)
+            nodes.release(node)
         await asyncio.sleep(RETRY_SECONDS)
 
 
-async def serve(settings: Settings, nodes: list[Node]) -> None:
+async def serve(settings: Settings, listed: list[Node]) -> None:
+    calls, nodes, stop = Calls(settings), Nodes(listed), asyncio.Event()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        asyncio.get_running_loop().add_signal_handler(number, stop.set)
     # The cluster delivers to the newest connection, and uses the other when that fails.
-    calls, unused = Calls(settings), deque(nodes)
-    count = min(CONNECTIONS, len(nodes))
-    await asyncio.gather(
-        *(keep_connected(settings, calls, unused) for _ in range(count))
-    )
+    jobs = [keep_connected(settings, calls, nodes) for _ in range(CONNECTIONS)]
+    if not listed:
+        jobs.append(nodes.follow_srv_records(settings.server))
+    async with asyncio.TaskGroup() as group:
+        tasks = [group.create_task(job) for job in jobs]
+        await stop.wait()
+        for task in tasks:
+            task.cancel()
 
 
 def node_address(text: str) -> Node:
@@ -399,12 +483,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description="A call bridge for Trestle.")
     parser.add_argument("address", help="the bridge's domain, such as cb1.example.com")
     parser.add_argument("secret_file", type=Path, help="a file with its secret")
-    parser.add_argument("nodes", nargs="+", type=node_address, help="HOST[:PORT]")
+    parser.add_argument("nodes", nargs="*", type=node_address, help="HOST[:PORT]")
     parser.add_argument("--server", help="the XMPP domain; default: address's parent")
     parser.add_argument("--ca", help="a file with trusted CAs; default: the host's")
     parser.add_argument("--plain", action="store_true", help="no TLS, for a connector")
     parser.add_argument("--subject", default="", help="the subject of every call")
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     server = options.server or options.address.partition(".")[2]
     if not server:
         parser.error("the address must be a full domain, such as cb1.example.com")
