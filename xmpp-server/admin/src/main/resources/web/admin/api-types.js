@@ -43,14 +43,15 @@
  * @typedef {{callbridge: string, jid: string, nodes: string[], pool?: boolean}} BridgeConnection
  * @typedef {{nodes: NodeLoad[], callbridges: BridgeConnection[], users: number}} Load `xmpp load`
  *
- * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string, awayMillis?: number}} Event
+ * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string, awayMillis?: number, endedCalls?: EndedCalls}} Event
+ * @typedef {{count: number, participants: number, calls: string[]}} EndedCalls
  *
  * @typedef {object} Incident of `xmpp cluster incidents`
  * @property {string} from
  * @property {number} [durationMillis] absent if it ended with the removal of a node
  * @property {boolean} ongoing
  * @property {Event} cause
- * @property {'no-quorum' | 'outage' | 'failover' | 'none'} effect
+ * @property {'no-quorum' | 'outage' | 'calls-ended' | 'failover' | 'none'} effect
  * @property {number} outageMillis
  * @property {number} leaderlessMillis
  * @property {string[]} nodes

@@ -90,6 +90,7 @@ final class NodeMonitoring {
         CallBridgeNodeLocator bridges = new CallBridgeNodeLocator(cluster, access.callBridges, settings);
         timeline =
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
+        services.userLog.onRemoval(timeline::onRemovedFromCall);
         Instant previousEnd = timeline.previousEnd();
         if (previousEnd != null) {
             started.add(

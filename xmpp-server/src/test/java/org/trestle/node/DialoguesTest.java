@@ -218,6 +218,7 @@ final class DialoguesTest {
                         false,
                         UserEventListener.Kind.LOGIN,
                         () -> "logged in from\n192.0.2.7");
+            case "cb1 was slow, and the cluster has removed carol from its call" -> node.endCallOfSlowBridge();
             case "cb1 has two instances" -> new FakeBridgeInstances(node.cluster(), new FrozenTimers()).start();
             case "the pool cb1 has three instances, and calls on two" -> new FakePool(node.cluster()).start();
             case "the pool cb1 has persistent rooms on media2" -> new FakePool(node.cluster()).addEmptyRooms("media2");

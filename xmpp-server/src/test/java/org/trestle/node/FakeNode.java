@@ -117,6 +117,7 @@ import org.trestle.operations.diagnostics.alarms.notify.FakeAlarmNotifier;
 import org.trestle.operations.diagnostics.alarms.notify.NotificationCapability;
 import org.trestle.operations.diagnostics.doctor.HostResources;
 import org.trestle.operations.diagnostics.journal.FakeJournal;
+import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator;
 import org.trestle.operations.diagnostics.monitoring.FakeActivityMonitor;
@@ -420,8 +421,21 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 jid, role, address, role != ConnectedPeerInfo.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"), null);
     }
 
-    private UserLog userLog() {
+    void endCallOfSlowBridge() {
+        Jid call = Jid.of("standup@cb1.example.com");
+        Jid carol = Jid.of("carol@example.com/desk");
+        userEvents.record(Jid.of(call.domain()), false, UserEventListener.Kind.SLOW, () -> "1 IQ got no answer");
+        userEvents.recordInCall(carol, call, false, UserEventListener.Kind.CALL, () -> "was removed");
+        for (int i = 0; i < 53; i++) {
+            userEvents.recordInCall(
+                    carol, call, false, UserEventListener.Kind.BRIDGE_ERROR, () -> "a message came back");
+        }
+        userEvents.onRemovedByCluster(call, "the bridge had gone");
+    }
+
+    private UserLog userLog(Journal journal) {
         UserLog log = new UserLog(data, cluster(), new FrozenTimers(), new SimpleMeterRegistry());
+        log.onRemoval(journal::onRemovedFromCall);
         userEvents = log;
         return log;
     }
@@ -523,7 +537,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         fakes.parts(CoreSecrets.DECLARATION, new FakeClusterCertificates(cluster));
         fakes.parts(PubSubCapability.DECLARATION, new FakePubSub());
         fakes.parts(rooms(node), new RoomsCapability.Parts(store::storedDataOf, () -> new FakeRoomActions(tables)));
-        fakes.parts(CallBridgeCapability.DECLARATION, FakeJournal.of(data, cluster, new FrozenTimers()));
+        Journal journal = FakeJournal.of(data, cluster, new FrozenTimers());
+        fakes.parts(CallBridgeCapability.DECLARATION, journal);
         fakes.parts(XmppCapability.DECLARATION, new XmppCapability.Parts(this, this, identities));
         fakes.parts(AlarmCapability.DECLARATION, new AlarmCollector(alarms, cluster));
         fakes.parts(
@@ -531,12 +546,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 new NotificationCapability.Parts(FakeAlarmNotifier.of(cluster, alarms, new FrozenTimers()), List.of()));
         fakes.parts(
                 MonitoringCapability.DECLARATION,
-                new MonitoringCapability.Parts(
-                        sessionQuery,
-                        watch,
-                        userLog(),
-                        FakeJournal.of(data, cluster, new FrozenTimers()),
-                        Duration.ofSeconds(2)));
+                new MonitoringCapability.Parts(sessionQuery, watch, userLog(journal), journal, Duration.ofSeconds(2)));
         fakes.parts(DomainCapability.DECLARATION, new DomainCapability.Parts(this, identities));
         fakes.parts(
                 ClockCapability.DECLARATION,

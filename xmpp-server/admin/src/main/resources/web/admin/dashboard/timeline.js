@@ -40,10 +40,14 @@ export function timeline(incidents, isComplete = false) {
 }
 
 /** @param {Incident} incident */
-export function summary({durationMillis, ongoing, effect, outageMillis, nodes}) {
+export function summary({durationMillis, ongoing, effect, outageMillis, nodes, cause, events}) {
   const duration = durationMillis === undefined ? t('incident.removed') : t(ongoing ? 'incident.ongoing' : 'incident.lasted', {time: formatMillis(durationMillis)});
-  return `${duration} ${t(`effect.${effect}`, {time: formatMillis(outageMillis), nodes: formatList(nodes)})}`;
+  const bridges = bridgeNames([cause, ...events].filter(({endedCalls}) => endedCalls));
+  return `${duration} ${t(`effect.${effect}`, {time: formatMillis(outageMillis), nodes: formatList(nodes), bridges})}`;
 }
+
+/** @param {Event[]} events */
+const bridgeNames = (events) => formatList([...new Set(events.map(({about}) => about.split('.')[0]))]);
 
 /** @param {Event[]} events */
 function groupBridges(events) {
@@ -60,9 +64,13 @@ function groupBridges(events) {
 
 /** @param {Event[]} line one event, or the same move of several call bridges */
 export function describe(line) {
-  const [{what, about, why, from = '', to = ''}] = line;
+  const [{what, about, why, from = '', to = '', endedCalls}] = line;
   if (what === 'node-lost' || what === 'leader-lost') return t(hasText(`ended.${why}`) ? `ended.${why}` : 'ended.silent', {node: about});
-  const bridges = formatList([...new Set(line.map((event) => event.about.split('.')[0]))]);
+  const bridges = bridgeNames(line);
+  if (endedCalls) {
+    const {count, calls, participants} = endedCalls;
+    return t('event.calls-ended', {bridges, participants, calls: formatList(count > calls.length ? [...calls, '…'] : calls)});
+  }
   const text = t(what === 'bridge-moved' && from === to ? 'event.bridge-back' : `event.${what}`, {node: about, from, to, bridges});
   const away = what === 'bridge-moved' ? Math.max(...line.map((event) => event.awayMillis ?? 0)) : 0;
   return away ? `${text} ${t('event.away', {time: formatMillis(away)})}` : text;

@@ -473,8 +473,15 @@ final class RoutingAndSessionWiring {
                 poolMaintainer.tick();
             }
             backlogs.update(measureBacklogs(), timers.nanos());
+            reportBridgeProblems(false);
             tickTimer = timers.after(TICK, this::tick);
         }
+    }
+
+    private void reportBridgeProblems(boolean isLast) {
+        router.componentDelivery()
+                .traffic()
+                .reportProblems(isLast, context.logins().userEvents());
     }
 
     /** Without a quorum, the queues are not measured, and the recipients are not the reason why stanzas wait. */
@@ -483,9 +490,10 @@ final class RoutingAndSessionWiring {
         if (cluster.serving()) {
             endpoints.forEachBacklog(
                     (endpoint, backlog) -> parts.add(BacklogMonitor.of(endpoint, backlog, pools.leases())));
-            router.componentDelivery()
-                    .forEachBacklog((domain, backlog) ->
-                            parts.add(RecipientBacklog.inQueue(RecipientBacklog.Kind.COMPONENT, domain, backlog)));
+            router.componentDelivery().forEachBacklog((domain, backlog) -> {
+                parts.add(RecipientBacklog.inQueue(RecipientBacklog.Kind.COMPONENT, domain, backlog));
+                router.componentDelivery().traffic().of(domain).onBacklog(backlog);
+            });
             federation
                     .backlogs()
                     .forEach((domain, backlog) ->
@@ -640,6 +648,7 @@ final class RoutingAndSessionWiring {
 
     /** Stops listening to the cluster. Called after all streams have closed. */
     void closeRouter(boolean nodeStopping) {
+        reportBridgeProblems(true);
         router.close(); // Close the router first: it uses the features when it reroutes returned stanzas.
         if (!nodeStopping) {
             // Stop replication only if the node keeps running. A stopping node must go on replicating, because stanzas

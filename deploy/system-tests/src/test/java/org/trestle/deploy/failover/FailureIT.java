@@ -110,7 +110,10 @@ final class FailureIT {
         cluster.awaitJournalEntry(leader, "was killed");
         String night =
                 leader.command("xmpp", "cluster", "journal"); // The node was down, so it learned this from the others.
-        assertTrue(night.contains("cb1.trestle.test moved from " + leader + " to "), night);
+        assertTrue(
+                night.contains("cb1.trestle.test moved from " + leader + " to ")
+                        || night.contains("cb1.trestle.test lost its spare connection to " + leader),
+                night);
         cluster.node(1).command("xmpp", "user", "del", "during@trestle.test");
     }
 

@@ -45,6 +45,7 @@ import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.UserEventListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.component.ComponentStreamBackend;
@@ -428,6 +429,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                     "component={} peer={} connected",
                     connection.address(),
                     connection.stream().peer());
+            logEvent(connection, "connected");
             if (!hasLease) {
                 notes.onConnectedWithoutLease(connection);
             }
@@ -477,8 +479,19 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
                 connection.address(),
                 connection.stream().peer(),
                 disconnect.cause());
+        logEvent(connection, "disconnected: " + disconnect.cause());
         lastDisconnects.put(connection.address().domain(), disconnect);
         lastDisconnects.keySet().removeIf(domain -> !names.isComponent(domain));
+    }
+
+    private void logEvent(ComponentConnection connection, String event) {
+        context.logins()
+                .userEvents()
+                .record(
+                        connection.address(),
+                        false,
+                        UserEventListener.Kind.CONNECTION,
+                        () -> "the peer at " + connection.stream().peer().getHostString() + " " + event);
     }
 
     /** Returns why the last connection of a component to this node has ended, or null if none has. */

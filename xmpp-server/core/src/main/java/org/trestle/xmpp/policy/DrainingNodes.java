@@ -5,9 +5,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.ObjLongConsumer;
 import org.trestle.base.io.UnreadableDataException;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -34,6 +36,15 @@ public final class DrainingNodes {
             all.put(new NodeId(row.key()), since(row));
         }
         return all;
+    }
+
+    /** Passes each node whose drain begins to the listener, with the version of its row. The listener must not block. */
+    public ListenerRegistration onStarted(ObjLongConsumer<NodeId> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            if (before == null && after != null) {
+                listener.accept(new NodeId(after.key()), after.version());
+            }
+        });
     }
 
     private static Instant since(Row row) {

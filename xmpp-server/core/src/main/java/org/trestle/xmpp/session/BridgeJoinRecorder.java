@@ -60,13 +60,13 @@ final class BridgeJoinRecorder {
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             byCall.remove(to.bare());
             if (isDirected) {
-                record(() -> "left " + to);
+                record(to, () -> "left " + to);
             }
         } else if (!isDirected
                 || (join != null && join.state == State.OUTSIDE)
                 || sent.content().hasChild("x", MUC)) {
             byCall.put(to.bare(), new Join(to, to, State.ASKED));
-            record(() -> "asked to join " + to);
+            record(to, () -> "asked to join " + to);
         }
     }
 
@@ -88,11 +88,11 @@ final class BridgeJoinRecorder {
         }
         byCall.put(from.bare(), new Join(join.requested, from, next));
         if (next == State.JOINED) {
-            record(() -> "joined " + from);
+            record(from, () -> "joined " + from);
+        } else if (isFromCluster && !presence.isError()) {
+            SessionEvents.onRemovedByCluster(session, from, presence);
         } else if (!presence.isError()) {
-            record(() -> "was removed from " + from
-                    + (isFromCluster ? " by the cluster, because the bridge had gone" : " by the bridge")
-                    + reasonsOf(presence));
+            record(from, () -> "was removed from " + from + " by the bridge" + reasonsOf(presence));
         }
     }
 
@@ -112,7 +112,7 @@ final class BridgeJoinRecorder {
                 .orElse("");
     }
 
-    private void record(Supplier<String> text) {
-        SessionEvents.record(session, UserEventListener.Kind.CALL, text);
+    private void record(Jid call, Supplier<String> text) {
+        SessionEvents.record(session, call, UserEventListener.Kind.CALL, text);
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.session;
 
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
+import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
@@ -27,6 +29,7 @@ import org.trestle.xmpp.stream.UserEventListener;
 
 /** Describes the logins, lost connections, ends and returned stanzas of sessions for the {@link UserEventListener}. */
 final class SessionEvents {
+    private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
     private static final Map<String, StanzaError.Condition> CONDITIONS = Stream.of(StanzaError.Condition.values())
             .collect(Collectors.toUnmodifiableMap(StanzaError.Condition::elementName, each -> each));
 
@@ -37,6 +40,18 @@ final class SessionEvents {
                 .logins()
                 .userEvents()
                 .record(session.address(), session.priority() == Priority.ANONYMOUS, kind, text);
+    }
+
+    /** @param address an address of a component, which belongs to a call if it has a local part */
+    static void record(ClientSession session, Jid address, UserEventListener.Kind kind, Supplier<String> text) {
+        if (address.local() == null) {
+            record(session, kind, text);
+        } else {
+            session.context()
+                    .logins()
+                    .userEvents()
+                    .recordInCall(session.address(), address, session.priority() == Priority.ANONYMOUS, kind, text);
+        }
     }
 
     static void onLogin(ClientSession session) {
@@ -101,8 +116,23 @@ final class SessionEvents {
                 .orElse(node.value());
     }
 
+    /** @param removal the unavailable presence that the cluster has sent in the name of the session's occupant */
+    static void onRemovedByCluster(ClientSession session, Jid occupant, Presence removal) {
+        String cause = Optional.ofNullable(removal.child("x", MUC_USER))
+                .map(user -> user.child("item", MUC_USER))
+                .map(item -> item.child("reason", MUC_USER))
+                .map(reason -> reason.text().replaceFirst("^.*?, because ", ""))
+                .orElse("the bridge had gone");
+        record(
+                session,
+                occupant,
+                UserEventListener.Kind.CALL,
+                () -> "was removed from " + occupant + " by the cluster, because " + cause);
+        session.context().logins().userEvents().onRemovedByCluster(occupant.bare(), cause);
+    }
+
     static void onUnanswered(ClientSession session, Jid bridge) {
-        record(session, UserEventListener.Kind.BRIDGE_ERROR, () -> "an iq to " + bridge + " got no answer");
+        record(session, bridge, UserEventListener.Kind.BRIDGE_ERROR, () -> "an iq to " + bridge + " got no answer");
     }
 
     /** Records an error for one of the session's stanzas. Its text is omitted, because the sender of an error can quote content. */
@@ -122,13 +152,18 @@ final class SessionEvents {
                         || condition == StanzaError.Condition.FEATURE_NOT_IMPLEMENTED)) {
             return;
         }
-        record(session, isFromBridge ? UserEventListener.Kind.BRIDGE_ERROR : UserEventListener.Kind.OTHER_ERROR, () -> {
+        Supplier<String> description = () -> {
             Element element = error == null ? null : error.child("text", Namespaces.STANZA_ERRORS);
             String text = element == null ? null : element.text();
             return (stanza instanceof Iq ? "an iq" : stanza instanceof Message ? "a message" : "a presence") + " to "
                     + from
                     + " came back: " + ReturnCause.of(condition, text)
                     + (StanzaError.reportsUnknownOutcome(text) ? ", but may have been delivered" : "");
-        });
+        };
+        if (isFromBridge) {
+            record(session, from, UserEventListener.Kind.BRIDGE_ERROR, description);
+        } else {
+            record(session, UserEventListener.Kind.OTHER_ERROR, description);
+        }
     }
 }

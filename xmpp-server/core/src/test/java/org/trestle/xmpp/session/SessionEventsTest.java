@@ -1,10 +1,12 @@
 package org.trestle.xmpp.session;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -13,19 +15,32 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.stream.UserEventListener;
 
 final class SessionEventsTest {
     private static final Jid SEAT = Jid.of("standup@cb1.trestle.test/alice");
     private static final String USER = "<x xmlns='http://jabber.org/protocol/muc#user'>%s</x>";
 
     private final List<String> events = new CopyOnWriteArrayList<>();
+    private final List<String> ofBridge = new CopyOnWriteArrayList<>();
+    private final List<String> removals = new CopyOnWriteArrayList<>();
     private TestCluster cluster;
     private Peer alice;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(3).withReplication();
-        cluster.userEvents = (user, isAnonymous, kind, text) -> events.add(kind.label() + ": " + text.get());
+        cluster.userEvents = new UserEventListener() {
+            @Override
+            public void record(Jid user, boolean isAnonymous, Kind kind, Supplier<String> text) {
+                (user.local() == null ? ofBridge : events).add(kind.label() + ": " + text.get());
+            }
+
+            @Override
+            public void onRemovedByCluster(Jid call, String cause) {
+                removals.add(call + ": " + cause);
+            }
+        };
         alice = cluster.node(0).client("alice", "a");
         assertEvents("login: logged in from .*");
     }
@@ -65,6 +80,7 @@ final class SessionEventsTest {
                 alice.jid,
                 Element.parse(USER.formatted("<item><reason>private</reason></item><status code='307'/>"))));
         assertEvents("call: was removed from " + SEAT + " by the bridge (kicked)");
+        assertEquals(List.of(), removals);
     }
 
     @Test
@@ -85,6 +101,15 @@ final class SessionEventsTest {
         assertEvents(
                 "call: was removed from " + SEAT + " by the cluster, because the bridge had gone.*",
                 "returned: a message to " + SEAT + " came back: not-connected");
+        assertEquals(List.of(SEAT.bare() + ": the bridge had gone"), removals);
+        cluster.timers.advance(Duration.ofSeconds(1));
+        cluster.settle();
+        assertLinesMatch(
+                List.of(
+                        "connection: the peer at .* connected",
+                        "connection: the peer at .* disconnected: .*",
+                        "returned: .* went back to their senders .not-connected: 1."),
+                List.copyOf(ofBridge));
     }
 
     @Test
@@ -102,5 +127,13 @@ final class SessionEventsTest {
         cluster.declareLost(cluster.node(0));
         TestCluster.awaitCondition("the end of the session", () -> events.size() >= 2);
         assertEvents("connection: lost its connection: its node .* was lost .*", "end: ended: it was not resumed .*");
+    }
+
+    @Test
+    void theEndOfADisabledAccountsSessionNamesThatCause() throws Exception {
+        String account = alice.jid.bare().toString();
+        TestCluster.await(cluster.node(0).accounts.add(account, "secret", false));
+        TestCluster.await(cluster.node(0).accounts.enable(account, false));
+        assertEvents("end: ended: .* because the account was disabled.");
     }
 }

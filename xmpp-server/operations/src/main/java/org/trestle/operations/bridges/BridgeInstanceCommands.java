@@ -18,7 +18,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,7 +37,8 @@ import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
-import org.trestle.operations.diagnostics.journal.BridgeFailoverJournalEntry;
+import org.trestle.operations.diagnostics.journal.BridgeJournal;
+import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.protocol.connector.ProgramState;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -67,7 +67,6 @@ import org.trestle.xmpp.pool.PoolReport;
 
 /** The commands {@code xmpp callbridge status}, {@code switch} and {@code retire-standby}. */
 public final class BridgeInstanceCommands implements InstanceSwitch.Connections {
-    private static final int MAX_FAILOVERS = 5;
     private static final int MAX_UNKNOWN_ADDRESSES = 5;
     private static final int MAX_RELEASED_ROOMS_LISTED = 100;
 
@@ -83,14 +82,10 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     private final ConnectorLeases leases;
     private final LiveCallStore spaceCalls;
     private final Timers timers;
-    private final Supplier<List<BridgeFailoverJournalEntry>> journal;
+    private final Journal journal;
 
     public BridgeInstanceCommands(
-            Cluster cluster,
-            CallBridges callBridges,
-            Timers timers,
-            SecureRandom random,
-            Supplier<List<BridgeFailoverJournalEntry>> journal) {
+            Cluster cluster, CallBridges callBridges, Timers timers, SecureRandom random, Journal journal) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
@@ -106,7 +101,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 CommandDefinition.readOnly(
                         "xmpp callbridge status",
                         "[<name>]",
-                        "shows the instances, hosts, calls, backlog, traffic, response time and last failovers of call bridges, gateways and service accounts",
+                        "shows the instances, hosts, calls, backlog, traffic, response time, last failovers and ended calls of call bridges, gateways and service accounts",
                         BridgeStatus.LIST,
                         BridgeInstanceCommands::status),
                 CommandDefinition.change(
@@ -176,10 +171,12 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 .filter(each -> ConnectorLeases.isComponent(each) && cluster.level() >= Cluster.LEVEL_COMPONENT_TRAFFIC)
                 .collect(Collectors.toMap(each -> each, each -> countTraffic(each, silentNodes)));
         CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster);
+        CompletionStage<BridgeJournal> collected = journal.ofBridges();
         Map<String, RecipientBacklog> backlogs =
                 Await.done(ServiceBacklogQuery.of(cluster, node -> true), Await.CHANGE_TIMEOUT);
         InactiveConnectors inactive =
                 new InactiveConnectors(leases, Await.done(notes, Await.CHANGE_TIMEOUT), timers.now());
+        BridgeJournal recorded = Await.done(collected, Await.CHANGE_TIMEOUT);
         List<BridgeStatus> all = new ArrayList<>();
         for (int i = 0; i < addresses.size(); i++) {
             String address = addresses.get(i);
@@ -190,8 +187,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
             RecipientBacklog lasting = backlog != null && backlog.isLasting() ? backlog : null;
             all.add(
                     isPool(address)
-                            ? statusOfPool(address, measured, traffic, lasting, inactive)
-                            : statusOf(address, measured, traffic, lasting, inactive));
+                            ? statusOfPool(address, measured, traffic, lasting, inactive, recorded)
+                            : statusOf(address, measured, traffic, lasting, inactive, recorded));
         }
         inactive.refusedOutside(addresses()).stream()
                 .limit(MAX_UNKNOWN_ADDRESSES)
@@ -212,7 +209,8 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
             BridgeMeasurement measured,
             @Nullable TrafficSummary traffic,
             @Nullable RecipientBacklog lasting,
-            InactiveConnectors inactive)
+            InactiveConnectors inactive,
+            BridgeJournal recorded)
             throws ConsoleException {
         Lease lease = leases.of(address);
         return new BridgeStatus(
@@ -221,7 +219,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 nodes(address),
                 measured,
                 lasting == null ? null : lasting.total(),
-                failovers(address, lease),
+                BridgeHistory.of(address, failovers(lease), measured.lastDisconnect(), recorded),
                 callsOf(address),
                 ConnectorLeases.isComponent(address)
                         && pools.drains().of(address, BridgeDrains.WHOLE_BRIDGE) != BridgeDrains.Drain.NONE,
@@ -251,12 +249,13 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
             BridgeMeasurement measured,
             @Nullable TrafficSummary traffic,
             @Nullable RecipientBacklog lasting,
-            InactiveConnectors inactive)
+            InactiveConnectors inactive,
+            BridgeJournal recorded)
             throws ConsoleException {
         List<BridgeStatus.Failover> endings = leases.poolOf(address).values().stream()
                 .flatMap(lease -> lease.history().stream())
                 .sorted(Comparator.comparing(Lease.Ending::time).reversed())
-                .limit(MAX_FAILOVERS)
+                .limit(BridgeHistory.MAX_ENTRIES)
                 .map(each -> failoverOf(each, null))
                 .toList();
         return new BridgeStatus(
@@ -273,7 +272,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
                 nodes(address).stream().distinct().toList(),
                 measured,
                 lasting == null ? null : lasting.total(),
-                endings,
+                BridgeHistory.ofPool(address, endings, measured.lastDisconnect(), recorded),
                 null,
                 false,
                 true,
@@ -370,20 +369,13 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         return nodes.map(id -> names.getOrDefault(id, id.value())).toList();
     }
 
-    private List<BridgeStatus.Failover> failovers(String address, Lease lease) {
+    private static List<BridgeStatus.Failover> failovers(Lease lease) {
         List<BridgeStatus.Failover> all = new ArrayList<>();
         String next = lease.holder() == null ? null : lease.holder().instance().name();
         for (Lease.Ending ending : lease.history()) {
             all.add(failoverOf(ending, next));
             next = ending.instance().name();
         }
-        journal.get().stream()
-                .filter(each -> each.jid().equals(address))
-                .sorted(Comparator.comparing(BridgeFailoverJournalEntry::at).reversed())
-                .limit(MAX_FAILOVERS)
-                .forEach(each -> all.add(new BridgeStatus.Failover(
-                        each.at().truncatedTo(ChronoUnit.SECONDS), "node", each.from(), each.to())));
-        all.sort(Comparator.comparing(BridgeStatus.Failover::at).reversed());
         return all;
     }
 

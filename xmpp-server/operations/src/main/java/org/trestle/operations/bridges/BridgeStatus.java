@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.BacklogOutput;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.operations.diagnostics.journal.EndedCalls;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.xmpp.component.BridgeMeasurement;
@@ -29,7 +30,6 @@ import org.trestle.xmpp.pool.PoolReport;
  *
  * @param nodes the nodes of its connections, beginning with the receiving one
  * @param lastingBacklog null unless it has one
- * @param failovers the latest changes of its instance or node, newest first
  * @param calls null for a pool, whose instances have their own, and for a gateway or service account
  * @param isDraining whether the whole bridge is drained
  * @param outage null unless it is a pool that cannot serve a new call
@@ -43,7 +43,7 @@ public record BridgeStatus(
         List<String> nodes,
         BridgeMeasurement measured,
         @Nullable Backlog lastingBacklog,
-        List<Failover> failovers,
+        BridgeHistory history,
         @Nullable Calls calls,
         boolean isDraining,
         boolean isPool,
@@ -129,7 +129,7 @@ public record BridgeStatus(
     }
 
     /**
-     * @param cause {@code node} if the connection has moved between nodes, and otherwise why an instance has lost the lease
+     * @param cause {@code node} if the connection has moved between nodes, {@code spare} if a spare connection has ended, and otherwise why an instance has lost the lease
      * @param to null if no node or instance has followed
      */
     record Failover(
@@ -215,11 +215,7 @@ public record BridgeStatus(
             .optional("Ping", "responseMillis", OutputSchema.TEXT, BridgeStatus::pingText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
             .optional("Old secret", "rotation", OutputSchema.column(OutputSchema.TEXT), BridgeStatus::rotationLines)
-            .with(
-                    "Failover",
-                    "failovers",
-                    OutputSchema.column(OutputSchema.TEXT),
-                    each -> each.failovers.stream().map(Failover::text).toList());
+            .with("Failover", "failovers", OutputSchema.column(OutputSchema.TEXT), each -> each.history.lines());
 
     public static final OutputFields<BridgeStatus> FIELDS = OutputFields.<BridgeStatus>of()
             .with("address", OutputSchema.TEXT, BridgeStatus::address)
@@ -239,9 +235,17 @@ public record BridgeStatus(
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, BridgeStatus::lastingBacklog)
             .optional("traffic", TrafficOutput.FIELDS, BridgeStatus::traffic)
             .optional("responseMillis", OutputSchema.NUMBER, each -> each.measured.responseMillis())
-            .optional("lastDisconnect", DISCONNECT, each -> each.measured.lastDisconnect())
+            .optional("lastDisconnect", DISCONNECT, each -> each.history.lastDisconnect())
             .optional("rotation", ROTATION, BridgeStatus::rotation)
-            .with("failovers", OutputSchema.list(FAILOVER), BridgeStatus::failovers)
+            .with("failovers", OutputSchema.list(FAILOVER), each -> each.history.failovers())
+            .optional(
+                    "endedCalls",
+                    OutputSchema.list(EndedCalls.FIELDS),
+                    each -> each.history.endedCalls().isEmpty() ? null : each.history.endedCalls())
+            .optional(
+                    "unresponsive",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    each -> each.history.silent().isEmpty() ? null : each.history.silent())
             .withText(TEXT::text);
 
     static final OutputFields<List<BridgeStatus>> LIST =
@@ -316,7 +320,7 @@ public record BridgeStatus(
     }
 
     private @Nullable String disconnectText() {
-        Disconnect last = measured.lastDisconnect();
+        Disconnect last = history.lastDisconnect();
         return last == null ? null : timeOf(last) + " " + last.cause();
     }
 

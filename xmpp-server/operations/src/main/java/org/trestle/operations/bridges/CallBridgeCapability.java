@@ -27,7 +27,7 @@ public final class CallBridgeCapability {
             .commands(
                     BridgeInstanceCommands::definitions,
                     (node, journal) -> new BridgeInstanceCommands(
-                            node.cluster(), node.callBridges(), node.timers(), node.random(), journal::bridgeFailovers))
+                            node.cluster(), node.callBridges(), node.timers(), node.random(), journal))
             .commands(
                     BridgePoolCommands::definitions,
                     node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))
@@ -60,6 +60,9 @@ public final class CallBridgeCapability {
             .metric(
                     ComponentTraffic.IQS_UNANSWERED_METER,
                     "Such requests that got no answer within 30 s, or 2 s for an admission, by `bridge`.")
+            .metric(
+                    ComponentTraffic.UNTRACKED_METER,
+                    "Messages that a plain component may not have read when its connection failed, and that were too many to be returned, by `bridge`.")
             .alarm(
                     BridgeAlarms.BRIDGE_REFUSED,
                     Layer.LOGIN,

@@ -94,23 +94,28 @@ public final class LoginJournal implements LoginListener {
     }
 
     private void write(InetSocketAddress peer, @Nullable String user, LoginRefusalCause cause, String detail) {
+        recordUserEvent(peer, user, cause);
         try {
             executor.execute(() -> {
                 String line = refusals.add(cause, peer.getHostString(), user, detail);
                 if (line != null) {
                     REFUSED.warn("{}", line);
-                    Jid claimed = user == null ? null : Jid.parse(user);
-                    if (claimed != null && claimed.local() != null) {
-                        userEvents.record(
-                                claimed,
-                                true,
-                                UserEventListener.Kind.REFUSED_LOGIN,
-                                () -> "a login from " + peer.getHostString() + " was refused: " + cause.code());
-                    }
                 }
             });
         } catch (RejectedExecutionException flood) {
             refusals.countUnlogged();
+        }
+    }
+
+    /** The user log has limits of its own, and marks what they omit. Its cost does not depend on whether the account exists. */
+    private void recordUserEvent(InetSocketAddress peer, @Nullable String user, LoginRefusalCause cause) {
+        Jid claimed = user == null ? null : Jid.parse(user);
+        if (claimed != null && (claimed.local() != null || cause.component())) {
+            userEvents.record(
+                    claimed,
+                    true,
+                    UserEventListener.Kind.REFUSED_LOGIN,
+                    () -> "a login from " + peer.getHostString() + " was refused: " + cause.code());
         }
     }
 

@@ -18,8 +18,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.budget.KeyedRateLimiter;
@@ -35,19 +38,21 @@ import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.stream.UserEventListener;
 
 /**
- * Writes the events of this node's users to files in the data directory, and searches those of all nodes. The ordinary log
+ * Writes the events of this node's users and components to files in the data directory, and searches those of all nodes. The ordinary log
  * cannot serve for this, because a node cannot read its standard output back. Thread-safe.
  */
 public final class UserLog implements UserEventListener, AutoCloseable {
     public static final LimitedRate USER_EVENTS = new LimitedRate(
                     "user-log-events",
                     new RateLimit(100, Duration.ofHours(1)),
-                    "Events of one kind in the user log, per account",
+                    "Events of one kind in the user log, per account or bridge",
                     "The event is omitted, and a line says so.")
             .withoutAlarm();
 
+    public static final Duration RETENTION = UserLogFiles.RETENTION;
+
     /** The most events in the result of a search. */
-    private static final int MAX_RESULTS = 500;
+    public static final int MAX_RESULTS = 500;
 
     private static final String SUBJECT = "user-log";
     private static final String DIRECTORY = "user-log";
@@ -58,12 +63,15 @@ public final class UserLog implements UserEventListener, AutoCloseable {
     /** The loss of a node causes an event for each of its sessions at once. */
     private static final int MAX_QUEUED_EVENTS = 20_000;
 
-    private static final RateLimit OMISSION_NOTICES = RateLimit.oneEvery(Duration.ofMinutes(10), 1);
+    private static final RateLimit OMISSION_NOTICES = RateLimit.oneEvery(UserLogFiles.OMISSION_PERIOD, 1);
     private static final Duration PRUNE_INTERVAL = Duration.ofMinutes(10);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(4);
 
     /** This is shorter than the timeout of the RPC. */
     private static final Duration SEARCH_TIME = Duration.ofSeconds(12);
+
+    /** Further searches wait, and their time runs meanwhile. */
+    private static final int MAX_WAITING_SEARCHES = 64;
 
     public record Event(Instant at, String node, String kind, String text) {}
 
@@ -75,11 +83,12 @@ public final class UserLog implements UserEventListener, AutoCloseable {
     private final BackgroundTaskHealth health;
     private final KeyedRateLimiter rate;
     private final KeyedRateLimiter notices;
-    private final ExecutorService writer = BoundedExecutors.create("user-log", 1, 8);
-    private final ExecutorService searcher = BoundedExecutors.create("user-log-search", 1, 4);
+    private final ExecutorService writer = BoundedExecutors.create("user-log", 1, 2 * MAX_WAITING_SEARCHES);
+    private final ExecutorService searcher = BoundedExecutors.create("user-log-search", 1, MAX_WAITING_SEARCHES);
     private final BlockingQueue<Queued> queue = new LinkedBlockingQueue<>(MAX_QUEUED_EVENTS);
     private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
     private final AtomicLong lost = new AtomicLong();
+    private volatile BiConsumer<Jid, String> onRemoval = (call, cause) -> {};
     private volatile boolean closed;
 
     public UserLog(Path data, Cluster cluster, Timers timers, MeterRegistry registry) {
@@ -93,25 +102,53 @@ public final class UserLog implements UserEventListener, AutoCloseable {
         timers.after(PRUNE_INTERVAL, this::schedulePruning);
     }
 
+    /** Sets the listener for {@link #onRemovedByCluster}. It must not block. */
+    public void onRemoval(BiConsumer<Jid, String> listener) {
+        onRemoval = listener;
+    }
+
+    @Override
+    public void onRemovedByCluster(Jid call, String cause) {
+        onRemoval.accept(call, cause);
+    }
+
     @Override
     public void record(Jid user, boolean isAnonymous, Kind kind, Supplier<String> text) {
+        append(user, null, isAnonymous, kind, text);
+    }
+
+    @Override
+    public void recordInCall(Jid user, Jid call, boolean isAnonymous, Kind kind, Supplier<String> text) {
+        append(user, call, isAnonymous, kind, text);
+    }
+
+    private void append(Jid user, @Nullable Jid call, boolean isAnonymous, Kind kind, Supplier<String> text) {
         String account = user.bare().toString();
         String key = kind.name() + " " + account;
-        String description;
+        String bridge = call == null ? "" : call.domain();
+        UserLogFiles.Line line;
         if (rate.tryAcquire(key)) {
             String resource = user.resource();
             String event = text.get();
-            description =
+            String description =
                     (resource == null ? "" : "session " + TerminalEscaper.quoted(resource, MAX_RESOURCE_CHARS) + " ")
                             + TerminalEscaper.of(
                                     event.length() > MAX_TEXT_CHARS ? event.substring(0, MAX_TEXT_CHARS) + "…" : event);
-        } else if (notices.tryAcquire(key)) {
-            description = "some events of this kind are omitted for a while, because there are too many";
+            line = new UserLogFiles.Line(
+                    timers.now(), account, call == null ? "" : call.bare().toString(), kind.label(), description);
+        } else if (notices.tryAcquire(key + " " + bridge)) {
+            // The line stands for all calls of the bridge, because a user can name any number of them.
+            line = new UserLogFiles.Line(
+                    timers.now(),
+                    account,
+                    bridge,
+                    UserLogFiles.OMITTED,
+                    "some events of the kind \"" + kind.label() + "\" are omitted in the next "
+                            + UserLogFiles.OMISSION_PERIOD.toMinutes() + " minutes, because there are too many");
         } else {
             return;
         }
-        if (!queue.offer(
-                new Queued(new UserLogFiles.Line(timers.now(), account, kind.label(), description), isAnonymous))) {
+        if (!queue.offer(new Queued(line, isAnonymous))) {
             lost.incrementAndGet();
         }
         if (isWriteScheduled.compareAndSet(false, true)) {
@@ -160,7 +197,9 @@ public final class UserLog implements UserEventListener, AutoCloseable {
     }
 
     private CompletionStage<byte[]> answer(byte[] request) {
-        List<String> fields = StringRowJsonCodec.decode(request).get(0);
+        List<List<String>> rows = StringRowJsonCodec.decode(request);
+        List<String> fields = rows.getFirst();
+        Set<String> subjects = rows.stream().map(List::getFirst).collect(Collectors.toSet());
         long deadline = timers.nanos() + SEARCH_TIME.toNanos();
         // The write comes first, so that the search finds the events that are still queued.
         return BoundedExecutors.supply(writer, this::writeQueued)
@@ -168,13 +207,13 @@ public final class UserLog implements UserEventListener, AutoCloseable {
                     try {
                         return StringRowJsonCodec.encode(files
                                 .search(
-                                        fields.get(0),
+                                        subjects,
                                         Instant.parse(fields.get(1)),
                                         Instant.parse(fields.get(2)),
                                         MAX_RESULTS + 1,
                                         () -> timers.nanos() - deadline < 0)
                                 .stream()
-                                .map(line -> List.of(line.at().toString(), line.kind(), line.text()))
+                                .map(summary -> rowOf(summary, subjects))
                                 .toList());
                     } catch (IOException failure) {
                         throw new UncheckedIOException(failure);
@@ -182,10 +221,22 @@ public final class UserLog implements UserEventListener, AutoCloseable {
                 }));
     }
 
-    /** Returns a user's events on all nodes, the latest first. The total exceeds their number if earlier ones exist. */
-    public CompletionStage<ClusterQueryResult<Event>> search(Jid user, Instant since, Instant until) {
-        byte[] request =
-                StringRowJsonCodec.encode(List.of(List.of(user.bare().toString(), since.toString(), until.toString())));
+    /** In the result for a call, each line names its participant. */
+    private static List<String> rowOf(RepeatedLines.Summary summary, Set<String> subjects) {
+        UserLogFiles.Line line = summary.latest();
+        String participant = line.isAboutEverybody() || subjects.contains(line.user()) ? "" : line.user() + ": ";
+        return List.of(line.at().toString(), line.kind(), participant + summary.text());
+    }
+
+    /**
+     * Returns the events on all nodes, the latest first. The total exceeds their number if earlier ones exist.
+     *
+     * @param subjects the bare JID of a user or a call, or the domains of a component; not empty
+     */
+    public CompletionStage<ClusterQueryResult<Event>> search(List<String> subjects, Instant since, Instant until) {
+        byte[] request = StringRowJsonCodec.encode(subjects.stream()
+                .map(subject -> List.of(subject, since.toString(), until.toString()))
+                .toList());
         List<ClusterStatus.Peer> members = cluster.status().servers();
         Set<String> unresponsive = new ConcurrentSkipListSet<>();
         CompletionStage<Stream<Event>> all = CompletableFuture.completedFuture(Stream.empty());

@@ -20,14 +20,17 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.io.DurableFiles;
 
 /**
  * The files of this node's user log: one for each hour, with one line for each event. A full hour omits further events, so a
@@ -41,6 +44,11 @@ final class UserLogFiles implements Closeable {
     /** The total has room for this many full hours. */
     private static final int MIN_HOURS = 50;
 
+    static final String OMITTED = "omitted";
+
+    /** A line about a user's omitted events stands for those of this time after it. */
+    static final Duration OMISSION_PERIOD = Duration.ofMinutes(10);
+
     /** Stands for the user in a line that reports omitted events. Every search returns these lines. */
     private static final String EVERYBODY = "*";
 
@@ -51,10 +59,24 @@ final class UserLogFiles implements Closeable {
             .withZone(ZoneOffset.UTC);
     private static final int TIME_CHARS = TIME.format(Instant.EPOCH).length();
 
-    /** @param text has no control characters */
-    record Line(Instant at, String user, String kind, String text) {
+    /**
+     * @param user the bare JID of a user, or the domain of a component
+     * @param call the bare JID of the call that the event concerns, the domain of a bridge for all of its calls, or empty
+     * @param text has no control characters
+     */
+    record Line(Instant at, String user, String call, String kind, String text) {
         static Line omission(Instant at, String text) {
-            return new Line(at, EVERYBODY, "omitted", text);
+            return new Line(at, EVERYBODY, "", OMITTED, text);
+        }
+
+        boolean isAboutEverybody() {
+            return user.equals(EVERYBODY);
+        }
+
+        /** A leading line feed also ends a line that a crash has left incomplete. A bare JID has no space and no slash. */
+        private byte[] encode() {
+            return ("\n" + TIME.format(at) + " " + user + (call.isEmpty() ? "" : "/" + call) + " " + kind + " " + text)
+                    .getBytes(UTF_8);
         }
     }
 
@@ -87,9 +109,7 @@ final class UserLogFiles implements Closeable {
     }
 
     private void write(OutputStream out, Line line) throws IOException {
-        // A leading line feed also ends a line that a crash has left incomplete.
-        byte[] bytes = ("\n" + TIME.format(line.at()) + " " + line.user() + " " + line.kind() + " " + line.text())
-                .getBytes(UTF_8);
+        byte[] bytes = line.encode();
         hourBytes += bytes.length;
         out.write(bytes);
     }
@@ -113,15 +133,22 @@ final class UserLogFiles implements Closeable {
         }
     }
 
-    /** Deletes the expired hours, and the oldest ones beyond the total size. */
+    /** Deletes the expired hours. Of the oldest ones beyond the total size, only a line remains that says so. */
     void prune(Instant now) throws IOException {
         flush();
         long total = 0;
         for (Map.Entry<Instant, Path> file : newestFirst().entrySet()) {
-            total += Files.size(file.getValue());
-            if (total > MIN_HOURS * maxHourBytes
-                    || file.getKey().plus(RETENTION).isBefore(now)) {
+            long size = Files.size(file.getValue());
+            total += size;
+            if (file.getKey().plus(RETENTION).isBefore(now)) {
                 Files.delete(file.getValue());
+            } else if (total > MIN_HOURS * maxHourBytes) {
+                byte[] mark = Line.omission(
+                                file.getKey(), "this node has deleted this hour, because its user log was full")
+                        .encode();
+                if (size > mark.length) {
+                    DurableFiles.write(file.getValue(), mark);
+                }
             }
         }
     }
@@ -149,13 +176,17 @@ final class UserLogFiles implements Closeable {
         }
     }
 
-    /** Returns a user's latest events in a period, the latest first. If the time runs out, the last line says so. */
-    List<Line> search(String user, Instant since, Instant until, int limit, BooleanSupplier hasTime)
-            throws IOException {
-        List<Line> found = new ArrayList<>();
+    /**
+     * Returns the latest events of a period, the latest first. If the time runs out, the last line says so.
+     *
+     * @param subjects the bare JIDs of users or calls, or the domains of components
+     */
+    List<RepeatedLines.Summary> search(
+            Set<String> subjects, Instant since, Instant until, int limit, BooleanSupplier hasTime) throws IOException {
+        RepeatedLines found = new RepeatedLines(limit);
         for (Map.Entry<Instant, Path> file : newestFirst().entrySet()) {
             Instant end = file.getKey().plus(1, ChronoUnit.HOURS);
-            if (found.size() >= limit || end.isBefore(since)) {
+            if (found.isFull() || end.plus(OMISSION_PERIOD).isBefore(since)) {
                 break;
             }
             if (file.getKey().isAfter(until)) {
@@ -165,28 +196,41 @@ final class UserLogFiles implements Closeable {
                 found.add(Line.omission(end, "this node had no time to search earlier hours; use --until " + end));
                 break;
             }
-            List<Line> lines = read(file.getValue(), user);
-            Collections.reverse(lines);
-            lines.stream()
-                    .filter(line -> !line.at().isAfter(until)
-                            && (!line.at().isBefore(since) || line.user().equals(EVERYBODY)))
-                    .limit(limit - found.size())
+            read(file.getValue(), subjects).reversed().stream()
+                    .filter(line ->
+                            !line.at().isAfter(until) && !endOfEffect(line, end).isBefore(since))
                     .forEach(found::add);
         }
-        return found;
+        return found.summaries();
     }
 
-    private static List<Line> read(Path file, String user) throws IOException {
+    /** An omission also concerns a period that begins after its line. */
+    private static Instant endOfEffect(Line line, Instant endOfHour) {
+        if (line.isAboutEverybody()) {
+            return endOfHour;
+        }
+        return line.kind().equals(OMITTED) ? line.at().plus(OMISSION_PERIOD) : line.at();
+    }
+
+    private static List<Line> read(Path file, Set<String> subjects) throws IOException {
         List<Line> lines = new ArrayList<>();
-        String ofUser = " " + user + " ";
+        Set<String> calls = subjects.stream()
+                .filter(subject -> subject.contains("@"))
+                .flatMap(call -> Stream.of(call, call.substring(call.indexOf('@') + 1)))
+                .collect(Collectors.toSet());
         // Unlike Files.newBufferedReader, this reader accepts a character that a crash has cut.
         try (BufferedReader reader = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
             for (String text = reader.readLine(); text != null; text = reader.readLine()) {
-                if (text.startsWith(ofUser, TIME_CHARS) || text.startsWith(" " + EVERYBODY + " ", TIME_CHARS)) {
+                int end = text.indexOf(' ', TIME_CHARS + 1);
+                String about = end < 0 ? "" : text.substring(TIME_CHARS + 1, end);
+                int slash = about.indexOf('/');
+                String user = slash < 0 ? about : about.substring(0, slash);
+                String call = slash < 0 ? "" : about.substring(slash + 1);
+                if (subjects.contains(user) || calls.contains(call) || user.equals(EVERYBODY)) {
                     String[] fields = text.split(" ", 4);
                     Instant at = parse(fields[0]);
                     if (at != null && fields.length == 4) {
-                        lines.add(new Line(at, fields[1], fields[2], fields[3]));
+                        lines.add(new Line(at, user, call, fields[2], fields[3]));
                     }
                 }
             }

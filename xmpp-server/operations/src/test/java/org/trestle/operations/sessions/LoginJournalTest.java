@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -124,5 +125,19 @@ final class LoginJournalTest {
         millis += 1000;
         journal.admitted(PEER, "late@example.com/phone", true);
         assertTrue(lines().get(0).endsWith("logged in (7 other logins were not logged)"));
+    }
+
+    @Test
+    void theUserLogGetsEveryRefusalThatTheOrdinaryLogOmits() {
+        List<String> events = new ArrayList<>();
+        LoginJournal limited = new LoginJournal(
+                this::later, () -> millis, (user, isAnonymous, kind, text) -> events.add(user.toString()));
+        List<String> users =
+                IntStream.range(0, 20).mapToObj(i -> "u" + i + "@example.com").toList();
+        users.forEach(user -> limited.refused(PEER, user, "wrong-password", "the password is wrong"));
+        assertEquals(users, events);
+
+        limited.ofComponents().refused(PEER, "cb1.example.com", "wrong-secret", "the secret is wrong");
+        assertEquals("cb1.example.com", events.getLast());
     }
 }

@@ -16,6 +16,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.ReturnCause;
 import org.trestle.xmpp.endpoint.TrafficSummary;
+import org.trestle.xmpp.stream.UserEventListener;
 
 /** Has this node's {@link ComponentTraffic} for each address of an existing component, which bounds the metrics. Thread-safe. */
 public final class ComponentTrafficRegistry {
@@ -52,6 +53,12 @@ public final class ComponentTrafficRegistry {
     public CompletionStage<byte[]> answer(byte[] request) {
         ComponentTraffic traffic = byDomain.get(new String(request, UTF_8));
         return CompletableFuture.completedFuture((traffic == null ? TrafficSummary.NONE : traffic.summary()).encode());
+    }
+
+    /** Records the components' recent problems in the user log; see {@link ComponentTraffic#reportProblems}. */
+    public void reportProblems(boolean isLast, UserEventListener log) {
+        byDomain.forEach((domain, traffic) ->
+                traffic.reportProblems(isLast, (kind, text) -> log.record(Jid.of(domain), false, kind, () -> text)));
     }
 
     /** Called about once a second. */

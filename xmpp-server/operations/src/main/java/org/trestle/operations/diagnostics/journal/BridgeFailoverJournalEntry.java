@@ -32,12 +32,21 @@ public record BridgeFailoverJournalEntry(
         return other.at().isBefore(at) ? other : this;
     }
 
-    /**
-     * Returns whether this entry is the reconnection that ended a call bridge's outage. {@code lost} is the entry for
-     * the start of that outage.
-     */
-    boolean follows(BridgeFailoverJournalEntry lost) {
-        return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);
+    /** Returns the prefix of {@link #change} that identifies the lost connection. */
+    String lostConnection() {
+        return change.substring(0, change.indexOf('>') + 1);
+    }
+
+    /** Returns when the call bridge lost its last connection, or null if it has kept another one. */
+    public @Nullable Instant disconnectedAt() {
+        return to == null ? at : outage == null ? null : at.minus(outage);
+    }
+
+    /** Returns whether the call bridge had a newer connection, which was already receiving its stanzas. */
+    public boolean isOfSpareConnection() {
+        int arrow = change.indexOf('>');
+        return disconnectedAt() == null
+                && Long.parseLong(change.substring(0, arrow)) < Long.parseLong(change.substring(arrow + 1));
     }
 
     @Override

@@ -15,16 +15,21 @@ import org.trestle.operations.diagnostics.journal.Timeline.Absence;
 import org.trestle.operations.diagnostics.journal.Timeline.Event;
 import org.trestle.operations.diagnostics.journal.Timeline.TermSummary;
 
-/** Combines the absences of nodes and the times without a leader into incidents. Those that overlap form one incident. */
+/** Combines the absences of nodes, the times without a leader and the ends of calls into incidents. Those that overlap form one incident. */
 final class IncidentFinder {
     /** After an election, the nodes serve again or are declared lost within this time. */
     private static final Duration MAX_RECOVERY_TIME = Duration.ofMinutes(1);
+
+    /** A loss of a connection that is older than this has not caused the end of a call. */
+    private static final Duration MAX_BRIDGE_ABSENCE = Duration.ofHours(1);
 
     private final Timeline timeline;
     private final Present present;
     private final List<Period> leaderless = new ArrayList<>();
     private final List<Period> outages = new ArrayList<>();
     private final List<Period> absent = new ArrayList<>();
+    private final List<Period> callEnds = new ArrayList<>();
+    private final List<Event> drains = new ArrayList<>();
     private final List<Event> events = new ArrayList<>();
 
     /** The times at which nodes went down that never returned, and are no longer members. */
@@ -54,9 +59,14 @@ final class IncidentFinder {
             addElection(terms.get(i), terms.get(i - 1).term(), lease);
         }
         timeline.absences().forEach(this::addAbsence);
-        timeline.events().stream()
-                .filter(event -> event.type().startsWith("bridge-"))
-                .forEach(events::add);
+        for (Event event : timeline.events()) {
+            if (event.isAboutBridge()) {
+                events.add(event);
+            } else if (event.type().equals("node-drained")) {
+                drains.add(event);
+            }
+        }
+        timeline.endedCalls().forEach(ended -> callEnds.add(new Period(startOf(ended), ended.at())));
         events.sort(Comparator.comparing(Event::at));
     }
 
@@ -78,6 +88,18 @@ final class IncidentFinder {
             end = term.at();
         }
         return effective;
+    }
+
+    /** Returns when the bridge lost its connection, if its calls have ended during that absence or just after it. */
+    private Instant startOf(EndedCalls ended) {
+        return timeline.moves().stream()
+                .filter(move -> move.jid().equals(ended.bridge())
+                        && (move.to() == null
+                                || move.at().plus(MAX_RECOVERY_TIME).isAfter(ended.at())))
+                .flatMap(move -> Stream.ofNullable(move.disconnectedAt()))
+                .filter(new Period(ended.at().minus(MAX_BRIDGE_ABSENCE), ended.at())::contains)
+                .max(Comparator.naturalOrder())
+                .orElse(ended.at());
     }
 
     private void addElection(TermSummary ended, LeaderElectionJournalEntry next, Duration lease) {
@@ -146,8 +168,8 @@ final class IncidentFinder {
 
     /** Returns at most {@code max} incidents that had not ended by {@code since}, the latest first. */
     List<Incident> incidents(Instant since, int max) {
-        List<Period> periods =
-                merge(Stream.of(leaderless, outages, absent).flatMap(List::stream), Timeline.SAME_EVENT_WINDOW);
+        List<Period> periods = merge(
+                Stream.of(leaderless, outages, absent, callEnds).flatMap(List::stream), Timeline.SAME_EVENT_WINDOW);
         Collections.reverse(periods);
         return periods.stream()
                 .filter(period -> !period.to().isBefore(since))
@@ -162,11 +184,22 @@ final class IncidentFinder {
                 .collect(Collectors.toCollection(ArrayList::new));
         List<Event> losses =
                 own.stream().filter(event -> event.type().equals("node-lost")).toList();
+        // A drain first transfers the leadership, which can take a while.
+        Period ofDrains = new Period(
+                period.from().minus(losses.isEmpty() ? MAX_RECOVERY_TIME : Timeline.SAME_EVENT_WINDOW), period.to());
+        List<Event> drained =
+                drains.stream().filter(drain -> ofDrains.contains(drain.at())).toList();
+        own.addAll(drained);
+        own.sort(Comparator.comparing(Event::at));
         // A lost quorum is the consequence of the other losses, if there are any.
         Event cause = losses.stream()
                 .min(Comparator.comparing(loss -> loss.reason() == StepDownOrOutageReason.CUT_OFF))
-                .orElse(own.get(0));
-        List<String> nodes = losses.stream().map(Event::about).distinct().toList();
+                .orElse(own.getFirst());
+        List<String> nodes = Stream.concat(losses.stream(), drained.stream())
+                .map(Event::about)
+                .distinct()
+                .toList();
+        boolean hasEndedCalls = own.stream().anyMatch(event -> event.ended() != null);
         own.remove(cause);
         own.removeIf(event ->
                 event.type().equals("leader-lost") && (event.reason() == null || nodes.contains(event.about())));
@@ -177,6 +210,8 @@ final class IncidentFinder {
             effect = Effect.NO_QUORUM;
         } else if (!outage.isZero()) {
             effect = Effect.OUTAGE;
+        } else if (hasEndedCalls) {
+            effect = Effect.CALLS_ENDED;
         }
         Duration duration = !ongoing && departures.stream().anyMatch(period::contains)
                 ? null

@@ -13,10 +13,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.callbridge.GatewayStore;
+import org.trestle.base.address.ComponentAddresses;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.io.DurableFiles;
 import org.trestle.base.time.Timers;
@@ -24,9 +27,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.lease.ConnectorLeases;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /**
  * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
@@ -53,6 +58,7 @@ public final class Journal implements AutoCloseable {
     private final ClusterQuery query;
     private final JournalStore store = new JournalStore();
     private final JournalRecorder recorder;
+    private final EndedCallsRecorder endedCalls;
     private final AtomicBoolean waiting = new AtomicBoolean();
     private final List<ListenerRegistration> subscriptions = new ArrayList<>();
     private volatile @Nullable Instant previousEnd;
@@ -65,6 +71,12 @@ public final class Journal implements AutoCloseable {
      * @param silent the names of the nodes that did not respond
      */
     record Collected(List<JournalEntry> entries, List<String> silent) {}
+
+    /**
+     * @param ended the oldest first
+     * @param silent the names of the nodes that did not respond, so that the calls of their users may be missing
+     */
+    public record EndedCallsReport(List<EndedCalls> ended, List<String> silent) {}
 
     /**
      * @param names maps a node ID to the name that operators know
@@ -84,11 +96,14 @@ public final class Journal implements AutoCloseable {
         this.files = files;
         this.query = new ClusterQuery(cluster);
         ConnectorLeases leases = new ConnectorLeases(cluster, timers);
-        this.recorder = new JournalRecorder(cluster, jid -> !leases.poolOf(jid).isEmpty(), names, timers, this::append);
+        this.recorder = new JournalRecorder(
+                cluster, jid -> !leases.poolOf(jid).isEmpty(), names, timers, this::append, store::openLoss);
+        this.endedCalls = new EndedCallsRecorder(cluster::self, timers, this::append);
         query.register(SUBJECT, store::rows);
         read();
         subscriptions.add(cluster.observe(recorder));
         subscriptions.add(cluster.directory().listen(recorder));
+        subscriptions.add(new DrainingNodes(cluster.tables()).onStarted(recorder::onDrainStarted));
         recorder.begin();
     }
 
@@ -168,6 +183,7 @@ public final class Journal implements AutoCloseable {
         if (closed) {
             return;
         }
+        recorder.forgetDeleted(this::isComponent);
         if (writeFailed) {
             writeSoon();
         }
@@ -181,6 +197,11 @@ public final class Journal implements AutoCloseable {
             }
         });
         timers.after(MARK_INTERVAL, this::mark);
+    }
+
+    private boolean isComponent(String address) {
+        Predicate<String> exists = name -> GatewayStore.isComponent(cluster.tables(), name);
+        return exists.test(ComponentAddresses.presumedNameOf(address, exists));
     }
 
     Instant now() {
@@ -220,12 +241,29 @@ public final class Journal implements AutoCloseable {
         });
     }
 
-    /** Returns the components' changes of node that this node knows of. */
-    public List<BridgeFailoverJournalEntry> bridgeFailovers() {
-        return store.all().stream()
-                .filter(BridgeFailoverJournalEntry.class::isInstance)
-                .map(BridgeFailoverJournalEntry.class::cast)
-                .toList();
+    /**
+     * Records that the cluster has removed one of this node's sessions from a call. Does not block.
+     *
+     * @param cause continues "because"
+     */
+    public void onRemovedFromCall(Jid call, String cause) {
+        endedCalls.onRemoved(call, cause);
+    }
+
+    /** Asks all nodes for the calls that have ended since that time. */
+    public CompletionStage<EndedCallsReport> endedCalls(Instant since) {
+        return collect()
+                .thenApply(all -> new EndedCallsReport(
+                        new Timeline(all.entries())
+                                .endedCalls().stream()
+                                        .filter(each -> !each.at().isBefore(since))
+                                        .toList(),
+                        all.silent()));
+    }
+
+    /** Asks all nodes for their entries about call bridges. */
+    public CompletionStage<BridgeJournal> ofBridges() {
+        return collect().thenApply(all -> new BridgeJournal(all.entries(), all.silent()));
     }
 
     /** Blocks until the journal is on disk. */

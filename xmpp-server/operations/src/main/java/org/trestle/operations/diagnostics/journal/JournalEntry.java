@@ -9,7 +9,12 @@ import org.jspecify.annotations.Nullable;
  * An event in the cluster. Several nodes observe the same event, each with different details, and their entries are
  * merged.
  */
-sealed interface JournalEntry permits LeaderElectionJournalEntry, NodeUptimeJournalEntry, BridgeFailoverJournalEntry {
+sealed interface JournalEntry
+        permits LeaderElectionJournalEntry,
+                NodeUptimeJournalEntry,
+                BridgeFailoverJournalEntry,
+                EndedCallsJournalEntry,
+                NodeDrainJournalEntry {
     /** Identifies the event. The key is the same on all nodes. */
     String key();
 
@@ -28,6 +33,8 @@ sealed interface JournalEntry permits LeaderElectionJournalEntry, NodeUptimeJour
             case LeaderElectionJournalEntry.KIND -> LeaderElectionJournalEntry.of(row);
             case NodeUptimeJournalEntry.KIND -> NodeUptimeJournalEntry.of(row);
             case BridgeFailoverJournalEntry.KIND -> BridgeFailoverJournalEntry.of(row);
+            case EndedCallsJournalEntry.KIND -> EndedCallsJournalEntry.of(row);
+            case NodeDrainJournalEntry.KIND -> NodeDrainJournalEntry.of(row);
             default -> null;
         };
     }

@@ -30,6 +30,7 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
     private final Function<NodeId, String> names;
     private final Timers timers;
     private final Consumer<JournalEntry> journal;
+    private final Function<String, @Nullable BridgeFailoverJournalEntry> openLosses;
     private final Map<String, BridgeLocation> locations = new ConcurrentHashMap<>();
     private volatile @Nullable NodeUptimeJournalEntry own;
     private volatile boolean started;
@@ -38,7 +39,7 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
      * The node that has, or last had, a call bridge's active connection.
      *
      * @param gone the time at which the call bridge lost its last connection, or null while it is connected
-     * @param lost whether the call bridge was disconnected because that node went down
+     * @param lost whether the call bridge was disconnected without its program having closed the connection
      */
     private record BridgeLocation(
             ComponentConnectionEntry connection,
@@ -46,12 +47,15 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
             @Nullable Instant gone,
             boolean lost) {}
 
+    /** @param openLosses returns the recorded loss from which a call bridge has not returned, or null */
     JournalRecorder(
             Cluster cluster,
             Predicate<String> isPool,
             Function<NodeId, String> names,
             Timers timers,
-            Consumer<JournalEntry> journal) {
+            Consumer<JournalEntry> journal,
+            Function<String, @Nullable BridgeFailoverJournalEntry> openLosses) {
+        this.openLosses = openLosses;
         this.cluster = cluster;
         this.isPool = isPool;
         this.names = names;
@@ -119,6 +123,17 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
         }
     }
 
+    void onDrainStarted(NodeId node, long version) {
+        if (cluster.serving()) {
+            journal.accept(new NodeDrainJournalEntry(names.apply(node), version, timers.now()));
+        }
+    }
+
+    /** Forgets the disconnected call bridges that no longer exist. */
+    void forgetDeleted(Predicate<String> exists) {
+        locations.entrySet().removeIf(each -> each.getValue().gone() != null && !exists.test(each.getKey()));
+    }
+
     @Override
     public void attached(ComponentConnectionEntry attachment) {
         updateLocation(attachment.domain(), false);
@@ -127,7 +142,7 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
     @Override
     public void detached(ComponentConnectionEntry attachment, ClusterSessionDirectory.Cause cause) {
         boolean lost = cause == ClusterSessionDirectory.Cause.NODE_LOST;
-        updateLocation(attachment.domain(), lost);
+        updateLocation(attachment.domain(), lost || cause == ClusterSessionDirectory.Cause.INTERRUPTED);
         ComponentConnectionEntry remaining = cluster.directory().active(attachment.domain());
         if (remaining != null && !remaining.node().equals(attachment.node()) && !isPool.test(attachment.domain())) {
             recordFailover(attachment, remaining, lost);
@@ -182,7 +197,24 @@ final class JournalRecorder implements ClusterListener, ClusterSessionDirectory.
                     && before.gone() != null
                     && (before.lost() || !before.connection().node().equals(now.node()))) {
                 recordMove(jid, before, place);
+            } else if (before == null && cluster.serving()) {
+                recordReturnAfterRestart(jid, place);
             }
+        }
+    }
+
+    /** The previous process of this node may have recorded the loss, and may have been the only one to see it. */
+    private void recordReturnAfterRestart(String jid, BridgeLocation place) {
+        BridgeFailoverJournalEntry loss = openLosses.apply(jid);
+        if (loss != null) {
+            Instant now = timers.now();
+            journal.accept(new BridgeFailoverJournalEntry(
+                    jid,
+                    loss.lostConnection() + place.connection().index(),
+                    now,
+                    loss.from(),
+                    place.node(),
+                    Duration.between(loss.at(), now)));
         }
     }
 

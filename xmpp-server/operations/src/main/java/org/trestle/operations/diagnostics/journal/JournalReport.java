@@ -3,6 +3,7 @@ package org.trestle.operations.diagnostics.journal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
@@ -14,6 +15,9 @@ import org.trestle.runtime.console.OutputSchema;
 
 /** Formats the journal as text and JSON. */
 final class JournalReport {
+    /** The events of an incident list the others. */
+    private static final int MAX_ENDS_IN_EFFECT = 5;
+
     private static final OutputFields<Event> EVENT = OutputFields.<Event>of()
             .with("at", OutputSchema.TEXT, Event::at)
             .with("what", OutputSchema.TEXT, Event::type)
@@ -22,6 +26,7 @@ final class JournalReport {
             .optional("from", OutputSchema.TEXT, Event::from)
             .optional("to", OutputSchema.TEXT, Event::to)
             .optional("awayMillis", OutputSchema.NUMBER, event -> millis(event.outage()))
+            .optional("endedCalls", EndedCalls.FIELDS, Event::ended)
             .with("words", OutputSchema.TEXT, JournalReport::describe);
 
     private static final OutputFields<TermSummary> TERM = OutputFields.<TermSummary>of()
@@ -108,13 +113,23 @@ final class JournalReport {
     }
 
     private static String effect(Incident incident) {
-        return switch (incident.effect()) {
-            case NO_QUORUM -> "this node refuses users and call bridges";
-            case OUTAGE -> "no node served users or call bridges for " + brief(incident.outage());
-            case FAILOVER ->
-                "the cluster kept serving; any clients of " + String.join(", ", incident.nodes()) + " had to reconnect";
-            case NONE -> "no client was disconnected";
-        };
+        List<String> effects = new ArrayList<>();
+        String reconnected = "any clients of " + String.join(", ", incident.nodes()) + " had to reconnect";
+        incident.endedCalls().stream()
+                .limit(MAX_ENDS_IN_EFFECT)
+                .forEach(ended -> effects.add(ended.count(" of " + ended.bridge())));
+        if (incident.endedCalls().size() > MAX_ENDS_IN_EFFECT) {
+            effects.add("further calls ended");
+        }
+        effects.addAll(
+                switch (incident.effect()) {
+                    case NO_QUORUM -> List.of("this node refuses users and call bridges");
+                    case OUTAGE -> List.of("no node served users or call bridges for " + brief(incident.outage()));
+                    case CALLS_ENDED -> incident.nodes().isEmpty() ? List.of() : List.of(reconnected);
+                    case FAILOVER -> List.of("the cluster kept serving", reconnected);
+                    case NONE -> List.of("no client was disconnected");
+                });
+        return String.join("; ", effects);
     }
 
     private static void appendEvents(StringBuilder text, List<Event> events) {
@@ -187,7 +202,11 @@ final class JournalReport {
         return time.toMillis() < 1000 ? time.toMillis() + " ms" : DurationText.format(time);
     }
 
-    private static String describe(Event event) {
+    static String describe(Event event) {
+        EndedCalls ended = event.ended();
+        if (ended != null) {
+            return ended.describe();
+        }
         Duration away = event.outage();
         return switch (event.type()) {
             case "leader-elected" -> event.about() + " became the leader";
@@ -196,6 +215,9 @@ final class JournalReport {
                         + (event.reason() == null ? "was lost" : event.reason().description());
             case "node-back" -> event.about() + " is back" + (away == null ? "" : " after " + brief(away));
             case "node-new" -> event.about() + " started serving";
+            case "node-drained" -> event.about() + " was drained";
+            case "bridge-spare-lost" ->
+                event.about() + " lost its spare connection to " + event.from() + " and stays on " + event.to();
             case "bridge-lost" ->
                 event.about() + " lost its connection to " + event.from() + " and has not reconnected";
             default ->

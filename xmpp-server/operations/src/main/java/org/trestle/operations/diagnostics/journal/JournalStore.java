@@ -22,6 +22,8 @@ final class JournalStore {
 
     static final int MAX_MOVES = 2000;
 
+    private static final int MAX_ENDED_CALLS = 200;
+
     private static final int SLACK = 50;
 
     private final Map<String, JournalEntry> entries = new HashMap<>();
@@ -39,6 +41,8 @@ final class JournalStore {
                 limit(LeaderElectionJournalEntry.class, MAX_ENTRIES);
                 limit(NodeUptimeJournalEntry.class, MAX_ENTRIES);
                 limit(BridgeFailoverJournalEntry.class, MAX_MOVES);
+                limit(EndedCallsJournalEntry.class, MAX_ENDED_CALLS);
+                limit(NodeDrainJournalEntry.class, MAX_ENTRIES);
             }
             return true;
         }
@@ -74,6 +78,20 @@ final class JournalStore {
                     .filter(run -> run.node().equals(node.value()))
                     .max(Comparator.comparingLong(NodeUptimeJournalEntry::epoch))
                     .map(NodeUptimeJournalEntry::reason)
+                    .orElse(null);
+        }
+    }
+
+    /** Returns a call bridge's latest entry if that has left it without a connection, and otherwise null. */
+    @Nullable
+    BridgeFailoverJournalEntry openLoss(String jid) {
+        synchronized (entries) {
+            return entries.values().stream()
+                    .filter(BridgeFailoverJournalEntry.class::isInstance)
+                    .map(BridgeFailoverJournalEntry.class::cast)
+                    .filter(move -> move.jid().equals(jid))
+                    .max(Comparator.comparing(JournalEntry::at).thenComparing(JournalEntry::key))
+                    .filter(move -> move.to() == null)
                     .orElse(null);
         }
     }

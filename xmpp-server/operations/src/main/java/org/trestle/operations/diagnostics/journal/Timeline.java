@@ -7,6 +7,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeDownReason;
@@ -28,6 +30,8 @@ final class Timeline {
     private final List<LeaderElectionJournalEntry> terms;
     private final List<NodeUptimeJournalEntry> runs;
     private final List<BridgeFailoverJournalEntry> moves;
+    private final List<EndedCalls> endedCalls;
+    private final List<NodeDrainJournalEntry> drains;
     private final List<Absence> absences;
 
     /**
@@ -59,12 +63,13 @@ final class Timeline {
     /**
      * An event in the cluster.
      *
-     * @param type {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost};
-     *     in an {@link Incident}, also {@code leader-lost} and {@code leader-elected}
+     * @param type {@code node-lost}, {@code node-back}, {@code node-new}, {@code node-drained}, {@code bridge-moved},
+     *     {@code bridge-lost}, {@code bridge-spare-lost} or {@code calls-ended}; in an {@link Incident}, also {@code leader-lost} and {@code leader-elected}
      * @param about the name of a node, or the JID of a call bridge
      * @param from the node to which a call bridge was connected
      * @param to the node to which it is connected now
      * @param outage how long the call bridge or the node was absent
+     * @param ended null unless the type is {@code calls-ended}
      */
     record Event(
             Instant at,
@@ -73,7 +78,23 @@ final class Timeline {
             @Nullable StepDownOrOutageReason reason,
             @Nullable String from,
             @Nullable String to,
-            @Nullable Duration outage) {}
+            @Nullable Duration outage,
+            @Nullable EndedCalls ended) {
+        Event(
+                Instant at,
+                String type,
+                String about,
+                @Nullable StepDownOrOutageReason reason,
+                @Nullable String from,
+                @Nullable String to,
+                @Nullable Duration outage) {
+            this(at, type, about, reason, from, to, outage, null);
+        }
+
+        boolean isAboutBridge() {
+            return ended != null || type.startsWith("bridge-");
+        }
+    }
 
     /** @param entries ordered from oldest to newest */
     Timeline(List<JournalEntry> entries) {
@@ -81,8 +102,48 @@ final class Timeline {
         runs = mergeEpochs(of(NodeUptimeJournalEntry.class, entries)
                 .sorted(Comparator.comparingLong(NodeUptimeJournalEntry::epoch))
                 .toList());
-        moves = of(BridgeFailoverJournalEntry.class, entries).toList();
+        moves = withoutEndedLosses(of(BridgeFailoverJournalEntry.class, entries).toList());
+        endedCalls = sumOverNodes(of(EndedCallsJournalEntry.class, entries).toList());
+        drains = of(NodeDrainJournalEntry.class, entries).toList();
         absences = absences(runs);
+    }
+
+    /** The entry for a call bridge's return describes the loss before it too. */
+    private static List<BridgeFailoverJournalEntry> withoutEndedLosses(List<BridgeFailoverJournalEntry> all) {
+        Set<String> returned = all.stream()
+                .filter(move -> move.to() != null)
+                .map(move -> move.jid() + " " + move.lostConnection())
+                .collect(Collectors.toSet());
+        return all.stream()
+                .filter(move -> move.to() != null || !returned.contains(move.jid() + " " + move.lostConnection()))
+                .toList();
+    }
+
+    private static List<EndedCalls> sumOverNodes(List<EndedCallsJournalEntry> entries) {
+        List<EndedCalls> sums = new ArrayList<>();
+        Map<List<String>, Integer> latest = new HashMap<>();
+        for (EndedCallsJournalEntry entry : entries) {
+            List<String> key = List.of(entry.ended().bridge(), entry.ended().cause());
+            Integer position = latest.get(key);
+            if (position != null
+                    && sums.get(position).at().plus(SAME_EVENT_WINDOW).isAfter(entry.at())) {
+                sums.set(position, sums.get(position).plus(entry.ended()));
+            } else {
+                latest.put(key, sums.size());
+                sums.add(entry.ended());
+            }
+        }
+        return sums;
+    }
+
+    /** Returns the call bridges' lost connections, the oldest first. */
+    List<BridgeFailoverJournalEntry> moves() {
+        return moves;
+    }
+
+    /** Returns the ended calls, the oldest first. */
+    List<EndedCalls> endedCalls() {
+        return endedCalls;
     }
 
     private static List<Absence> absences(List<NodeUptimeJournalEntry> runs) {
@@ -303,17 +364,14 @@ final class Timeline {
             }
         }
         for (BridgeFailoverJournalEntry move : moves) {
-            if (move.to() != null || moves.stream().noneMatch(other -> other.follows(move))) {
-                events.add(new Event(
-                        move.at(),
-                        move.to() == null ? "bridge-lost" : "bridge-moved",
-                        move.jid(),
-                        null,
-                        move.from(),
-                        move.to(),
-                        outage(move)));
-            }
+            String type = move.to() == null
+                    ? "bridge-lost"
+                    : move.isOfSpareConnection() ? "bridge-spare-lost" : "bridge-moved";
+            events.add(new Event(move.at(), type, move.jid(), null, move.from(), move.to(), outage(move)));
         }
+        endedCalls.forEach(
+                each -> events.add(new Event(each.at(), "calls-ended", each.bridge(), null, null, null, null, each)));
+        drains.forEach(each -> events.add(new Event(each.at(), "node-drained", each.name(), null, null, null, null)));
         events.sort(Comparator.comparing(Event::at));
         return events;
     }

@@ -5,9 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.trestle.admin.capability.NodeContext;
-import org.trestle.operations.sessions.ClusterQueryResult;
+import org.trestle.operations.diagnostics.journal.Journal;
 import org.trestle.operations.sessions.UserLog;
-import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -21,12 +20,12 @@ public final class ActivityCommands implements Subsystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final ActivityMonitor monitor;
-    private final UserLog userLog;
+    private final EventSearch events;
     private final NodeContext node;
 
-    public ActivityCommands(ActivityMonitor monitor, UserLog userLog, NodeContext node) {
+    public ActivityCommands(ActivityMonitor monitor, UserLog userLog, Journal journal, NodeContext node) {
         this.monitor = monitor;
-        this.userLog = userLog;
+        this.events = new EventSearch(userLog, journal, node);
         this.node = node;
     }
 
@@ -55,7 +54,7 @@ public final class ActivityCommands implements Subsystem {
                 CommandDefinition.readOnly(
                         "xmpp log",
                         "[<jid>] [--since TIME] [--until TIME]",
-                        "shows the last lines of the logs of all nodes, the latest first; jid: searches the last 7 days for a user's logins, ended sessions, calls at bridges and returned stanzas",
+                        "shows the last lines of the logs of all nodes, the latest first; jid: searches the last 7 days for the events of a user, a call or a call bridge, which may be given by its name",
                         ActivityReport.LOG,
                         ActivityCommands::log));
     }
@@ -67,7 +66,7 @@ public final class ActivityCommands implements Subsystem {
             throw new ConsoleException("--since is later than --until; both are in UTC");
         }
         if (!request.arguments().isEmpty()) {
-            return logOf(user(request.argument(0)), since, until);
+            return events.search(request.argument(0), since, until);
         }
         return new ActivityReport.Log(
                 Await.done(monitor.log(), TIMEOUT).stream()
@@ -75,6 +74,7 @@ public final class ActivityCommands implements Subsystem {
                         .toList(),
                 null,
                 List.of(),
+                false,
                 false);
     }
 
@@ -83,25 +83,6 @@ public final class ActivityCommands implements Subsystem {
         return text == null
                 ? fallback
                 : TimeArgument.parseInstant(text, node.timers().now());
-    }
-
-    private static Jid user(String typed) throws ConsoleException {
-        Jid user = Jid.parse(typed);
-        if (user == null || user.local() == null) {
-            throw new ConsoleException("\"" + typed + "\" is not the JID of a user, such as alice@example.com");
-        }
-        return user.bare();
-    }
-
-    private ActivityReport.Log logOf(Jid user, Instant since, Instant until) throws ConsoleException {
-        ClusterQueryResult<UserLog.Event> found = Await.done(userLog.search(user, since, until), Await.CHANGE_TIMEOUT);
-        return new ActivityReport.Log(
-                found.found().stream()
-                        .map(event -> new RecentLogLine(event.at(), event.node(), "info", event.kind(), event.text()))
-                        .toList(),
-                user,
-                found.unresponsive(),
-                found.total() > found.found().size());
     }
 
     private ActivityRange rates(ConsoleRequest request) throws ConsoleException {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.operations.diagnostics.monitoring.CallBridgeNodeLocator.Location;
+import org.trestle.operations.sessions.UserLog;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
@@ -78,8 +79,14 @@ final class ActivityReport {
     /**
      * @param user null for the ordinary log
      * @param hasMore whether earlier lines were left out
+     * @param isPartlyExpired whether the period begins before the oldest events that the nodes keep
      */
-    record Log(List<RecentLogLine> lines, @Nullable Jid user, List<String> unresponsive, boolean hasMore) {
+    record Log(
+            List<RecentLogLine> lines,
+            @Nullable Jid user,
+            List<String> unresponsive,
+            boolean hasMore,
+            boolean isPartlyExpired) {
         private String text() {
             StringBuilder text = new StringBuilder();
             for (RecentLogLine line : lines) {
@@ -95,6 +102,10 @@ final class ActivityReport {
             if (hasMore) {
                 text.append("for earlier events, add --until " + lines.getLast().at() + "\n");
             }
+            if (isPartlyExpired) {
+                text.append("the nodes have deleted the events that are older than " + UserLog.RETENTION.toDays()
+                        + " days\n");
+            }
             unresponsive.forEach(node -> text.append(node + " did not answer, so its events are missing\n"));
             return text.toString();
         }
@@ -103,6 +114,7 @@ final class ActivityReport {
     static final OutputFields<Log> LOG = OutputFields.<Log>of()
             .with("lines", OutputSchema.list(LINE), Log::lines)
             .optional("more", OutputSchema.FLAG, log -> log.hasMore ? true : null)
+            .optional("expired", OutputSchema.FLAG, log -> log.isPartlyExpired ? true : null)
             .optional(
                     "unresponsive",
                     OutputSchema.list(OutputSchema.TEXT),

@@ -15,7 +15,7 @@ public final class MonitoringCapability {
             .commands(SessionCommands::definitions, (node, parts) -> new SessionCommands(parts.sessions()))
             .commands(
                     ActivityCommands::definitions,
-                    (node, parts) -> new ActivityCommands(parts.activity(), parts.userLog(), node))
+                    (node, parts) -> new ActivityCommands(parts.activity(), parts.userLog(), parts.journal(), node))
             .commands(
                     JournalCommands::definitions, (node, parts) -> new JournalCommands(parts.journal(), parts.lease()))
             .limits(() -> List.of(UserLog.USER_EVENTS))

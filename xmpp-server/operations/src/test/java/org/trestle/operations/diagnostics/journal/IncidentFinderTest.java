@@ -1,6 +1,7 @@
 package org.trestle.operations.diagnostics.journal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.trestle.cluster.api.NodeDownReason.CUT_OFF;
 import static org.trestle.cluster.api.NodeDownReason.DISK_FULL;
@@ -10,15 +11,20 @@ import static org.trestle.cluster.api.NodeDownReason.STOOD_STILL;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.protocol.jid.Jid;
 
 /** The nodes a, b and c have served since second 0, and a leads. */
 final class IncidentFinderTest {
@@ -195,5 +201,67 @@ final class IncidentFinderTest {
         assertEquals(DISK_FULL, store.ending(node));
         up(200, node.value());
         assertNull(store.ending(node));
+    }
+
+    private void removeAt(int second, String node, String... calls) {
+        SimTimers timers = new SimTimers();
+        List<JournalEntry> recorded = new ArrayList<>();
+        EndedCallsRecorder recorder = new EndedCallsRecorder(() -> new NodeId(node), timers, recorded::add);
+        Stream.of(calls).forEach(call -> recorder.onRemoved(Jid.of(call + "@cb3.test"), "the bridge had gone"));
+        for (JournalEntry entry : recorded) {
+            List<String> row = new ArrayList<>(entry.row());
+            row.set(3, Instant.ofEpochSecond(second).toString());
+            store.add(List.of(row));
+        }
+    }
+
+    private List<String> text() {
+        return JournalReport.INCIDENTS
+                .text(new JournalReport.Incidents(incidents(), List.of()))
+                .lines()
+                .toList();
+    }
+
+    @Test
+    void callsThatEndAfterADrainAloneAreAnIncident() {
+        store.add(new NodeDrainJournalEntry("b", 7, Instant.ofEpochSecond(100)));
+        store.add(new BridgeFailoverJournalEntry("cb3.test", "5>", Instant.ofEpochSecond(101), "b", null, null));
+        removeAt(161, "1f00000000000001", "standup", "review");
+        removeAt(162, "3f00000000000003", "standup");
+        assertLinesMatch(
+                List.of(
+                        ".*  b was drained",
+                        "  Duration: .*",
+                        "  Effect: 2 calls of cb3.test ended for 3 participants; any clients of b had to reconnect",
+                        ".*  cb3.test lost its connection to b and has not reconnected",
+                        ".*  cb3.test: 2 calls ended for 3 participants, because the bridge had gone: review@cb3.test, standup@cb3.test"),
+                text());
+    }
+
+    @Test
+    void aRestartThatEndsACallHasNotKeptServing() {
+        down(100, NodeDownReason.STOPPED, "b");
+        removeAt(110, "1f00000000000001", "standup");
+        up(120, "b");
+        assertEquals(
+                "  Effect: 1 call of cb3.test ended for 1 participant; any clients of b had to reconnect",
+                text().get(2));
+    }
+
+    @Test
+    void callsBeyondTheNamedOnesAreCountedAsALowerBound() {
+        removeAt(
+                100,
+                "1f00000000000001",
+                IntStream.range(0, 15).mapToObj(i -> "c" + i).toArray(String[]::new));
+        removeAt(100, "3f00000000000003", "c14");
+        assertEquals("  Effect: at least 15 calls of cb3.test ended for 16 participants", text().get(2));
+    }
+
+    @Test
+    void theDrainOfTheLeaderDisconnectsItsClients() {
+        store.add(new NodeDrainJournalEntry("a", 7, Instant.ofEpochSecond(100)));
+        elect("b", 102, 1);
+        assertEquals("  Effect: the cluster kept serving; any clients of a had to reconnect", text().get(2));
     }
 }

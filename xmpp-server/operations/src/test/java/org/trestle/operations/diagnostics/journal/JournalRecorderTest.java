@@ -30,8 +30,21 @@ final class JournalRecorderTest {
     private final List<JournalEntry> noted = new ArrayList<>();
     private boolean serving = true;
     private boolean isPool;
-    private final JournalRecorder recorder = new JournalRecorder(
-            cluster(), jid -> isPool, node -> "xmpp" + node.value().charAt(0), timers, noted::add);
+    private JournalRecorder recorder = newRecorder();
+
+    private JournalRecorder newRecorder() {
+        return new JournalRecorder(
+                cluster(), jid -> isPool, node -> "xmpp" + node.value().charAt(0), timers, noted::add, jid -> {
+                    JournalStore store = new JournalStore();
+                    noted.forEach(store::add);
+                    return store.openLoss(jid);
+                });
+    }
+
+    private List<String> lines() {
+        return new Timeline(noted)
+                .events().stream().map(JournalReport::describe).toList();
+    }
 
     private Cluster cluster() {
         ClusterSessionDirectory directory = (ClusterSessionDirectory) Proxy.newProxyInstance(
@@ -131,6 +144,33 @@ final class JournalRecorderTest {
         serving = false;
         connects(ONE, 5);
         leaves(Cause.NODE_LOST, 0);
+        connects(TWO, 9);
+        assertEquals(List.of(), noted);
+    }
+
+    @Test
+    void aDrainedBridgeIsAbsentUntilItReturnsToTheRestartedNode() {
+        connects(ONE, 5);
+        leaves(Cause.INTERRUPTED, 0);
+        assertEquals(List.of(BRIDGE + " lost its connection to xmpp1 and has not reconnected"), lines());
+        recorder = newRecorder();
+        connects(ONE, 9);
+        assertEquals(List.of(BRIDGE + " is back on xmpp1, after 700 ms without a connection"), lines());
+    }
+
+    @Test
+    void theLossOfASpareConnectionIsNoMove() {
+        connects(ONE, 5);
+        connects(TWO, 9);
+        leaves(Cause.NODE_LOST, 1);
+        assertEquals(List.of(BRIDGE + " lost its spare connection to xmpp1 and stays on xmpp2"), lines());
+    }
+
+    @Test
+    void aNewBridgeDoesNotContinueADeletedOne() {
+        connects(ONE, 5);
+        leaves(Cause.CLOSED, 0);
+        recorder.forgetDeleted(jid -> false);
         connects(TWO, 9);
         assertEquals(List.of(), noted);
     }
