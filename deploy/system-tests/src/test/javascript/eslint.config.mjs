@@ -20,5 +20,14 @@ export default [
     },
   },
   { files: ["xmpp-server/**/*.js"], languageOptions: { globals: globals.browser } },
+  {
+    files: ["**/web/admin/manage/**/*.js"],
+    rules: {
+      "no-restricted-imports": [
+        "error",
+        { patterns: [{ regex: "/api\\.js$", importNames: ["query"], message: "Use the query that a loader passes, which keeps the node's warnings with the data." }] },
+      ],
+    },
+  },
   { files: ["deploy/**/*.mjs"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
 ];

@@ -71,9 +71,11 @@
  *
  * @typedef {object} DashboardData the dashboard's data
  * @property {Status} status
+ * @property {boolean} isCurrent whether the node had a quorum when it supplied the other data
+ * @property {string[]} starting the nodes that have returned in the last moments
  * @property {Load | null} load
  * @property {{calls: number, participants: number}[]} hosts the connected call bridges that host spaces
- * @property {Incident[]} incidents newest first
+ * @property {Incident[] | null} incidents newest first; null until they are loaded
  * @property {Alarm[]} alarms
  * @property {Refusal[]} refusals
  * @property {LogLine[]} log

@@ -41,6 +41,8 @@ const LOGIN = '/api/login';
 const CSRF_HEADER = {'x-trestle': '1'};
 /** The response header that tells apart the reasons for one status. */
 const REASON_HEADER = 'x-trestle-reason';
+/** The words by which the node's warning about outdated data is recognized. */
+const LAST_KNOWN = 'its last known state';
 /** @type {WeakMap<object, string[]>} */
 const notes = new WeakMap();
 
@@ -50,21 +52,31 @@ const notes = new WeakMap();
  */
 export const notesOf = (result) => notes.get(result) ?? [];
 
+/** @typedef {(command: string, fields?: Record<string, unknown>) => Promise<any>} Query */
 /**
- * Returns whether a result is only what the node last knew, because it cannot reach a quorum.
- * @param {any} result
+ * @template T
+ * @typedef {object} Reading data together with how current it is
+ * @property {T} data
+ * @property {string} lastKnown the node's warning if the data is only what it last knew, because it cannot reach a quorum; otherwise empty
+ * @property {string[]} notes the other warnings of all queries
  */
-export const isLastKnown = (result) => notesOf(result).some((note) => note.includes('its last known state'));
 
 /**
- * Attaches the warnings of a result to a value that was derived from it.
- * @template {object} T
- * @param {any} result
- * @param {T} derived
+ * Loads data with any number of queries. Whatever `load` derives from their results, their warnings stay with it.
+ * @template T
+ * @param {(query: Query) => T | Promise<T>} load
+ * @returns {Promise<Reading<T>>}
  */
-export function withNotesOf(result, derived) {
-  notes.set(derived, notesOf(result));
-  return derived;
+export async function read(load) {
+  /** @type {string[]} */
+  const received = [];
+  const data = await load(async (command, fields) => {
+    const result = await query(command, fields);
+    received.push(...notesOf(result));
+    return result;
+  });
+  const all = [...new Set([...received, ...notesOf(data)])];
+  return {data, lastKnown: all.find((note) => note.includes(LAST_KNOWN)) ?? '', notes: all.filter((note) => !note.includes(LAST_KNOWN))};
 }
 
 /**

@@ -30,7 +30,8 @@ final class ReachabilityCheckWiring {
     /** @param threads runs blocking checks */
     ReachabilityCheckWiring(NodeOptions options, NodeRuntime runtime, XmppAndTurnWiring services, Executor threads) {
         ExternalTrafficTracker traffic = services.outsideTraffic;
-        traffic.exclude(services.relays::advertisedAddresses);
+        traffic.exclude(address -> services.relays.advertisedAddresses().contains(address)
+                || runtime.network.current().find(address).isPresent());
         services.turn.journal().observe(traffic);
         services.gate.observe(peer -> {
             InetAddress client = peer.client().getAddress();

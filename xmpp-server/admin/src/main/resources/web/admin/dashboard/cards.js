@@ -2,6 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {commandLine, emptyState, english, statusBadge, table} from '../../shared/components.js';
 import {formatBytes, formatLogTime, hasText, formatTime, formatNumber, t} from '../../shared/i18n.js';
+import {unknownBadge} from '../unknown.js';
 import {isServing} from './verdict.js';
 
 /** @typedef {import('../api-types.js').DashboardData} DashboardData */
@@ -16,11 +17,13 @@ const refusal = (data, jid) => data.refusals.find((each) => each.cause !== 'out-
 /** @param {DashboardData} data */
 export function bridges(data) {
   const placements = data.load?.callbridges ?? [];
+  const unknown = () => (isServing(data) ? statusBadge('rest', t('not-verified')) : unknownBadge());
+  if (!placements.length && !data.isCurrent) return [el('p', {}, unknown())];
   if (!placements.length) {
     return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('trestle bridge init'))];
   }
   const rows = placements.map(({jid, nodes, pool}) => {
-    if (!isServing(data)) return [el('bdi', {class: 'mono'}, jid), '–', statusBadge('rest', t('bridge.unknown')), '–'];
+    if (!data.isCurrent) return [el('bdi', {class: 'mono'}, jid), '–', unknown(), '–'];
     const active = pool ? nodes.length : 1;
     const hasOutage = data.alarms.some(({type, about}) => type === 'xmppPoolUnavailable' && about === jid);
     const lastRefusal = nodes.length ? undefined : refusal(data, jid);
@@ -73,7 +76,7 @@ export function relays(data) {
       Object.keys(causes).length
         ? el('ul', {}, ...Object.entries(causes).sort((a, b) => b[1] - a[1]).map(([cause, count]) =>
           el('li', {}, el('b', {}, t('times', {count: formatNumber(count)})), ' ', hasText(`cause.${cause}`) ? t(`cause.${cause}`) : english(cause))))
-        : el('p', {class: 'soft'}, t('refused.none')))];
+        : el('p', {class: 'soft'}, t(nodes.length && nodes.every((node) => node.answers) ? 'refused.none' : 'not-verified')))];
 }
 
 /** @param {DashboardData} data */

@@ -5,12 +5,12 @@ import {edgesCard} from './edges.js';
 import {el, fill, fillIfChanged} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {ApiError, explain, query} from '../api.js';
+import {ApiError, explain, query, read} from '../api.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
 import {electionTimes, summary, timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
-import {facts, computeVerdict, consoleOf, ownName, isServing} from './verdict.js';
+import {facts, computeVerdict, consoleOf, lostPeers, ownName, isServing} from './verdict.js';
 
 /**
  * @typedef {import('../api-types.js').DashboardData} DashboardData
@@ -23,6 +23,8 @@ const DETAIL_INTERVAL = 2;
 
 /** The doctor tests the network, so it runs rarely. */
 const DOCTOR_PAUSE_MILLIS = 20_000;
+/** A node that has returned needs this long to start its services, and its clients and call bridges to reconnect. */
+const START_MILLIS = 15_000;
 
 /**
  * Shows the dashboard until `signal` is aborted.
@@ -34,7 +36,7 @@ export async function showDashboard(page, signal, showLocation) {
   document.title = 'Trestle';
   /** @type {DashboardData | null} */
   let data = null;
-  const sites = sitesCard();
+  const sites = sitesCard(), startingNodes = startTracker();
   let edgeAllocations = 0;
   const edges = edgesCard(signal, (count) => { edgeAllocations = count; });
   const elements = build(page, activityCharts(signal, () => electionTimes(data?.incidents ?? [])), [sites.element, edges]);
@@ -67,19 +69,19 @@ export async function showDashboard(page, signal, showLocation) {
         // Without a quorum, do not wait for the other nodes.
         /** @type {Details} */
         const previous = data ?? (isServing({status}) ? await fetchDetails(NO_DETAILS) : NO_DETAILS);
-        data = {...previous, status, silentSince: 0};
-        sites.update(status.peers);
+        data = {...previous, status, isCurrent: previous.isCurrent && isServing({status}), starting: startingNodes(status, data), silentSince: 0};
+        sites.update(status.peers, isServing({status}));
       } catch (error) {
         if (data && error instanceof ApiError && error.status === 0) data = {...data, silentSince: data.silentSince || Date.now()};
         else if (!data) showUnavailable(elements.headline, /** @type {Error} */ (error));
       }
       draw();
-      if (data && !data.silentSince && isServing(data)) runDoctor(situationOf(data));
+      if (data && !data.silentSince && isServing(data) && !data.starting.length) runDoctor(situationOf(data));
       if (data && !data.silentSince && !inFlight && poll % DETAIL_INTERVAL === 0) {
         inFlight = true;
         fetchDetails(data).then((values) => {
           inFlight = false;
-          if (data) data = {...values, status: data.status, silentSince: data.silentSince};
+          if (data) data = {...data, ...values, isCurrent: values.isCurrent && isServing(data)};
           draw();
         });
       }
@@ -112,7 +114,26 @@ const pause = (millis, signal) => new Promise((resolve) => {
   document.addEventListener('visibilitychange', end, {signal: listeners.signal});
 });
 
-/** @typedef {Omit<DashboardData, 'status'>} Details */
+/** Returns a function that receives each status with the data before it, and names the nodes that have just returned to service. */
+function startTracker() {
+  /** @type {Map<string, number>} */
+  const returnedAt = new Map();
+  let polledAt = 0;
+  /** @type {(status: DashboardData['status'], before: DashboardData | null) => string[]} */
+  return (status, before) => {
+    // A hidden page does not poll, so it cannot tell when a node has returned meanwhile.
+    const now = performance.now(), recent = now - polledAt < START_MILLIS ? before : null;
+    polledAt = now;
+    return status.peers.filter(({id, up}) => {
+      const isSelf = id === status.self;
+      if (!(isSelf ? isServing({status}) : up)) return false;
+      if (isSelf ? before?.silentSince || (recent && !isServing(recent)) : recent?.status.peers.some((peer) => peer.id === id && !peer.up)) returnedAt.set(id, now);
+      return now - (returnedAt.get(id) ?? -Infinity) < START_MILLIS;
+    }).map(({name}) => name);
+  };
+}
+
+/** @typedef {Omit<DashboardData, 'status' | 'starting' | 'silentSince'>} Details */
 
 /**
  * Returns what the doctor's findings depend on: the members' states and the alarms.
@@ -122,7 +143,7 @@ const situationOf = ({status, alarms}) =>
   JSON.stringify([isServing({status}), status.peers.map(({id, up, draining}) => [id, up, draining]), alarms.map(({type, about}) => [type, about])]);
 
 /** @type {Details} */
-const NO_DETAILS = {load: null, hosts: [], incidents: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
+const NO_DETAILS = {isCurrent: false, load: null, hosts: [], incidents: null, alarms: [], refusals: [], log: [], domain: ''};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
@@ -133,17 +154,17 @@ async function fetchDetails(previous) {
   /**
    * @template T
    * @param {string} words
-   * @param {string} part of the answer; empty for all of it
+   * @param {string} part of the answer
    * @param {T} fallback
    * @returns {Promise<T>}
    */
-  const queryOr = (words, part, fallback) => query(words).then((values) => (part ? values[part] ?? fallback : values), () => fallback);
+  const queryOr = (words, part, fallback) => query(words).then((values) => values[part] ?? fallback, () => fallback);
   const [load, hosts, incidents, alarms, refusals, log, domain] = await Promise.all([
-    queryOr('xmpp load', '', previous.load), queryOr('bridge status', 'bridges', previous.hosts),
+    read((query) => query('xmpp load')).catch(() => null), queryOr('bridge status', 'bridges', previous.hosts),
     queryOr('xmpp cluster incidents', 'incidents', previous.incidents), queryOr('xmpp alarms', 'alarms', previous.alarms),
     queryOr('xmpp refusals', 'refusals', previous.refusals), queryOr('xmpp log', 'lines', previous.log),
     previous.domain || queryOr('xmpp', 'domain', '')]);
-  return {load, hosts, incidents, alarms, refusals, log, domain, silentSince: previous.silentSince};
+  return {isCurrent: load ? !load.lastKnown : previous.isCurrent, load: load?.data ?? previous.load, hosts, incidents, alarms, refusals, log, domain};
 }
 
 /**
@@ -184,24 +205,24 @@ function build(page, charts, optionalCards) {
 function show(elements, data, edgeAllocations) {
   const verdict = computeVerdict(data);
   const values = facts(data);
-  const {load} = data;
+  const {load, incidents} = data;
   document.title = `${verdict.title} · Trestle`;
   fillIfChanged(elements.headline, [verdict.sign, verdict.title], () => [el('h1', {class: `headline ${verdict.sign}`, tabindex: '-1'}, verdict.title)]);
   fillIfChanged(elements.verdict, verdict, () => [
     el('p', {class: 'lead'}, verdict.lead),
-    data.silentSince ? otherNodeLinks(data) : null,
+    (data.silentSince > 0 || (!isServing(data) && lostPeers(data).length > 0)) && otherNodeLinks(data),
     verdict.problems.length ? el('ul', {class: 'wrongs'}, ...verdict.problems.map(problemNotice)) : null]);
-  const remainingSteps = isServing(data) && !data.silentSince ? setupSteps(data) : [];
+  const remainingSteps = data.isCurrent && !data.silentSince ? setupSteps(data) : [];
   fillIfChanged(elements.steps, remainingSteps, () => (remainingSteps.length ? [renderSteps(remainingSteps)] : []));
-  const busy = load && isServing(data) && !data.silentSince ? figures(load, data.hosts, edgeAllocations) : [];
+  const busy = load && data.isCurrent && !data.silentSince ? figures(load, data.hosts, edgeAllocations) : [];
   fillIfChanged(elements.busy, busy, () => busy.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   const model = diagramModel(data);
   const width = Math.max(280, Math.floor(elements.drawing.clientWidth));
   fillIfChanged(elements.drawing, [model, width], () => [drawCluster(model, width)]);
   fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
   fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
-  fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, data.alarms.map(({type, about}) => [type, about]), isServing(data)], () => bridges(data));
-  fillIfChanged(elements.incidents, data.incidents.map((each) => ({...each, durationMillis: summary(each)})), () => timeline(data.incidents));
+  fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, data.alarms.map(({type, about}) => [type, about]), data.isCurrent, isServing(data)], () => bridges(data));
+  fillIfChanged(elements.incidents, incidents && incidents.map((each) => ({...each, durationMillis: summary(each)})), () => (incidents ? timeline(incidents) : []));
   // Do not redraw the card while the user is typing in it.
   if (!elements.sessions.contains(document.activeElement)) {
     fillIfChanged(elements.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(data));
@@ -237,15 +258,14 @@ const problemNotice = (problem) => {
     problem.cause && el('p', {}, words(problem.cause)),
     problem.remedy && el('p', {}, el('b', {}, t('to-do')), ' ', words(problem.remedy)),
     problem.command && commandLine(problem.command),
-    problem.hint && el('p', {class: 'small'}, problem.hint),
     problem.link && el('p', {}, el('a', {class: 'button little', href: problem.link.href}, problem.link.label)));
 };
 
 /**
- * Links to the dashboards of the other nodes, for when this node stops responding.
+ * Links to the dashboards of the other nodes, for when this node stops responding or cannot reach them.
  * @param {DashboardData} data
  */
-const otherNodeLinks = ({status}) => el('div', {class: 'notice stop'},
+const otherNodeLinks = ({status}) => el('div', {class: 'notice rest'},
   el('h2', {class: 'sign'}, t('unresponsive.others')),
   el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self && !peer.witness).map((peer) => {
     const address = consoleOf(peer);
@@ -275,7 +295,7 @@ function diagramModel(data) {
       witness: peer.witness ?? false,
       role: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
         : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.witness ? 'witness' : peer.draining ? 'draining' : 'follower'})),
-    wagons: ((isServing(data) && data.load?.callbridges) || [])
+    wagons: ((data.isCurrent && data.load?.callbridges) || [])
       .flatMap(({callbridge, nodes, pool}) => (pool ? nodes : nodes.slice(0, 1)).map((node) => ({name: callbridge, node}))),
     open: unavailable && !data.silentSince, old: data.silentSince > 0};
 }

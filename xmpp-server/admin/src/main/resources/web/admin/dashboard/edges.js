@@ -2,7 +2,8 @@
 import {el, fillIfChanged} from '../../shared/dom.js';
 import {english, statusBadge, table} from '../../shared/components.js';
 import {formatDate, formatNumber, t} from '../../shared/i18n.js';
-import {query} from '../api.js';
+import {read} from '../api.js';
+import {unknownBadge} from '../unknown.js';
 
 /**
  * @typedef {object} Edge
@@ -35,11 +36,10 @@ export function edgesCard(signal, onAllocations) {
   async function update() {
     if (signal.aborted) return;
     if (!document.hidden) {
-      /** @type {EdgeStatus | null} */
-      const status = await query('edge status').catch(() => null);
+      const reading = await read((query) => /** @type {Promise<EdgeStatus>} */ (query('edge status'))).catch(() => null), status = reading?.data;
       if (status) card.hidden = status.edges.length === 0;
       if (status) onAllocations(status.edges.filter(isReachable).reduce((all, edge) => all + (edge.relay?.allocations ?? 0), 0));
-      const parts = status ? render(status) : [el('p', {class: 'soft'}, t('edges.failed'))];
+      const parts = !status ? [el('p', {class: 'soft'}, t('edges.failed'))] : reading.lastKnown ? [el('p', {}, unknownBadge())] : render(status);
       // The status contains timers, so the rendered text decides whether anything has changed.
       fillIfChanged(body, parts.map((part) => part.textContent), () => parts);
     }

@@ -3,6 +3,7 @@ import {el, fillIfChanged} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {formatList, formatNumber, t} from '../../shared/i18n.js';
 import {query} from '../api.js';
+import {unknownBadge} from '../unknown.js';
 
 /**
  * @typedef {{here: number, elsewhere: number, left: number}} Spread
@@ -34,16 +35,19 @@ export function sitesCard() {
   let shownLayout = '';
   let due = 0;
 
-  /** @param {import('../api-types.js').Peer[]} peers */
-  async function update(peers) {
+  /**
+   * @param {import('../api-types.js').Peer[]} peers
+   * @param {boolean} hasQuorum
+   */
+  async function update(peers, hasQuorum) {
     element.hidden = !peers.some((peer) => peer.site);
-    const layout = JSON.stringify(peers.map((peer) => [peer.site, peer.up]));
+    const layout = JSON.stringify([hasQuorum, peers.map((peer) => [peer.site, peer.up])]);
     if (element.hidden || (layout === shownLayout && Date.now() < due)) return;
     shownLayout = layout;
     due = Date.now() + POLL_MILLIS;
     /** @type {SiteStatus | null} */
     const status = await query('site status').catch(() => null);
-    const parts = status ? status.sites.map((site) => render(site, status.preferred)) : [el('p', {class: 'soft'}, t('sites.failed'))];
+    const parts = status ? status.sites.map((site) => render(site, status.preferred, hasQuorum)) : [el('p', {class: 'soft'}, t('sites.failed'))];
     fillIfChanged(body, parts.map((part) => part.textContent), () => parts);
   }
 
@@ -53,16 +57,17 @@ export function sitesCard() {
 /**
  * @param {Site} site
  * @param {string | null} preferred
+ * @param {boolean} hasQuorum without it, a site that is unreachable may be the one that serves
  */
-function render({site, members, drained, ifItFails}, preferred) {
+function render({site, members, drained, ifItFails}, preferred, hasQuorum) {
   const down = members.every((member) => !member.up);
   const sign = ifItFails.outcome !== 'continues' ? 'stop' : ifItFails.survives ? 'well' : 'care';
   return el('div', {},
     el('h3', {}, el('bdi', {}, site), ' ', site === preferred && el('span', {class: 'badge rest'}, t('site.preferred')),
       ' ', drained && el('span', {class: 'badge rest'}, t('role.draining'))),
     el('p', {class: 'small soft'}, formatList(members.map((member) => member.name))),
-    el('p', {}, down ? statusBadge('stop', t('site.down')) : statusBadge(sign, t(`site.${ifItFails.outcome}`))),
-    !down && el('dl', {class: 'small'}, ...ifItFails.effects.map(({subject, survives}) => {
+    el('p', {}, !hasQuorum ? unknownBadge() : down ? statusBadge('stop', t('site.down')) : statusBadge(sign, t(`site.${ifItFails.outcome}`))),
+    hasQuorum && !down && el('dl', {class: 'small'}, ...ifItFails.effects.map(({subject, survives}) => {
       const [name, text] = describe(subject, ifItFails);
       return el('div', {}, el('dt', {}, name), el('dd', {}, survives ? text : statusBadge('care', text)));
     })));

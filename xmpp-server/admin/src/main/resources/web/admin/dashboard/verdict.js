@@ -14,7 +14,6 @@ import {describe, electionTimes} from './timeline.js';
  * @property {string} cause
  * @property {string} remedy
  * @property {string} [command]
- * @property {string} [hint]
  * @property {{href: string, label: string}} [link]
  * @property {boolean} [english] whether the text comes from the node and is in English
  *
@@ -87,7 +86,7 @@ export const leaderSince = ({status}) =>
  */
 function missingPeer(peer, {alarms, incidents}) {
   const raised = alarms.find((each) => each.type === 'xmppClusterPeerMissing' && each.about === peer.name);
-  const latest = incidents.filter(({ongoing}) => ongoing).flatMap(({cause, events}) => [cause, ...events])
+  const latest = (incidents ?? []).filter(({ongoing}) => ongoing).flatMap(({cause, events}) => [cause, ...events])
     .filter(({what, about}) => what.startsWith('node-') && about === peer.name).pop();
   const exit = latest?.why === 'killed' || latest?.why === 'stopped' ? describe([latest]) : '';
   const mayBeLost = peer.lastHeardMillis === null || peer.lastHeardMillis > OFFER_REMOVAL_AFTER_MILLIS;
@@ -102,10 +101,9 @@ function missingPeer(peer, {alarms, incidents}) {
     sign: 'care',
     title,
     cause: exit || t('peer.why', names),
-    remedy: t('peer.todo', names),
+    remedy: t(exit ? 'peer.todo' : 'peer.check', names),
     // The command depends on how that node is installed. The alarm's remedy has it in double quotes.
     command: raised?.cure.match(/"([^"]+)"/)?.[1],
-    hint: exit ? undefined : t('peer.port', names),
     link: mayBeLost ? {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, label: t('peer.remove', names)} : undefined};
 }
 
@@ -128,11 +126,12 @@ const alarm = ({type, words, cure}, stops) =>
 
 /**
  * Returns whether the status shows an alarm's problem in more detail. It does not for a node that answers, but does not serve.
+ * The alarm about an unreachable node can outlast its return.
  * @param {import('../api-types.js').Alarm} alarm
  * @param {Peer[]} lost
  */
-const isDerived = ({type, about}, lost) =>
-  type === 'xmppClusterQuorumLost' || (type === 'xmppClusterPeerMissing' && lost.some(({name}) => name === about));
+const isDerived = ({type, about, failureReason}, lost) => type === 'xmppClusterQuorumLost'
+  || (type === 'xmppClusterPeerMissing' && (failureReason === 'connectFailure' || lost.some(({name}) => name === about)));
 
 /**
  * Returns a problem if call bridges are configured and none is connected.
@@ -176,6 +175,17 @@ const repeats = (finding, raised) => finding.cure === raised.cure || finding.wor
 const isOutage = (raised, {doctor}) => (doctor?.findings ?? []).some((finding) => finding.stops.length && repeats(finding, raised));
 
 /**
+ * Says what the doctor has verified, and what it has not. Call bridges are optional, so they are omitted if none is in use.
+ * @param {import('../doctor.js').Report} report
+ */
+function evidence({answers}) {
+  /** @type {(key: string, some: typeof answers) => string[]} */
+  const sentence = (key, some) => (some.length ? [t(key, {what: formatList(some.map(({question}) => t(`purpose.${question}`)))})] : []);
+  return [...sentence('healthy.verified', answers.filter(({result}) => result === 'verified')),
+    ...sentence('healthy.unverified', answers.filter(({question, result, because}) => result !== 'verified' && (because || question !== 'callBridges')))].join(' ');
+}
+
+/**
  * @param {DashboardData} data
  * @returns {Verdict}
  */
@@ -190,7 +200,7 @@ export function computeVerdict(data) {
   }
   const problems = [...lost.filter((peer) => !hasOtherAlarm(peer, data)).map((peer) => missingPeer(peer, data)),
     ...data.alarms.filter((each) => !isDerived(each, lost)).map((each) => alarm(each, isOutage(each, data))),
-    ...(isServing(data) ? absentBridges(data) : [])];
+    ...(data.isCurrent && !data.starting.length ? absentBridges(data) : [])];
   if (!isServing(data)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
       problems: [...notice(data), ...takeoverAdvice(data), ...problems.map((problem) => ({...problem, sign: /** @type {const} */ ('stop'), link: undefined}))],
@@ -209,12 +219,15 @@ export function computeVerdict(data) {
     return {sign: 'care', title: t('lost', {nodes: names}),
       lead: t(status.quorum.mayLose > 0 ? 'lost.lead' : 'lost.lead.last', now), problems, caption: t('caption.lost', up)};
   }
+  if (data.starting.length) {
+    return {sign: 'rest', title: t('starting', {nodes: formatList(data.starting)}), lead: t('starting.lead'), problems, caption: t('caption.healthy', up)};
+  }
   if (problems.length) {
     return {sign: 'care', title: t('problems', {count: problems.length}), lead: t('problems.lead'), problems, caption: t('caption.healthy', up)};
   }
   // Warnings alone do not make the cluster unhealthy.
   if (warnings.length) problems.push({sign: 'care', title: t('doctor.warnings', {count: warnings.length}), cause: '', remedy: '', link: doctorLink()});
-  if (!data.load || data.load.nodes.some((node) => !node.answers)) {
+  if (!data.load || !data.isCurrent || data.load.nodes.some((node) => !node.answers)) {
     return {sign: 'rest', title: t('unverified'), lead: t('unverified.lead'), problems, caption: t('caption.healthy', up)};
   }
   if (!data.domain || !data.load.users) {
@@ -224,8 +237,7 @@ export function computeVerdict(data) {
     return {sign: 'rest', title: t('unverified'), lead: t(data.doctor === null ? 'doctor.unavailable' : 'doctor.running'), problems,
       caption: status.peers.length === 1 ? t('caption.standalone') : t('caption.healthy', up)};
   }
-  const unverified = data.doctor.answers.filter((answer) => answer.result === 'notVerified' && answer.because).map((answer) => t(`purpose.${answer.question}`));
-  const doctor = unverified.length ? t('healthy.unverified', {what: formatList(unverified)}) : t('healthy.doctor');
+  const doctor = evidence(data.doctor);
   if (status.peers.length === 1) {
     return {sign: 'well', title: t('standalone'), lead: `${t('standalone.lead')} ${doctor}`, problems, caption: t('caption.standalone')};
   }
@@ -259,7 +271,7 @@ export function facts(data) {
   const electedAt = leaderSince(data);
   const first = leader(data);
   // A quick election must not hide the outage before it, so this is the longest time among the incidents of the last hour.
-  const gap = Math.max(0, ...data.incidents.filter((incident) => electionTimes([incident]).some((at) => Date.now() - Date.parse(at) < 3_600_000))
+  const gap = Math.max(0, ...(data.incidents ?? []).filter((incident) => electionTimes([incident]).some((at) => Date.now() - Date.parse(at) < 3_600_000))
     .map((incident) => incident.leaderlessMillis));
   /** @type {[string, string][]} */
   const entries = [

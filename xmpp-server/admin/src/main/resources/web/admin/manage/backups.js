@@ -2,9 +2,10 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatNumber, formatSeconds, t} from '../../shared/i18n.js';
-import {execute, fileContent, query} from '../api.js';
+import {execute, fileContent} from '../api.js';
 import {startDownload} from '../commands/download.js';
 import {requireSame} from '../secret-input.js';
+import {unknownBadge} from '../unknown.js';
 import {confirmAndRun, formDialog} from './ui/dialogs.js';
 import {fileField, textField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, time, warnings} from './ui/layout.js';
@@ -29,13 +30,15 @@ const MIN_PASSPHRASE_LENGTH = 8;
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
-  const schedule = loader({signal: view.signal, pollMillis: 5000, load: () => query('backup schedule'), render});
+  const schedule = loader({signal: view.signal, pollMillis: 5000, load: (query) => query('backup schedule'), render});
 
   /**
    * @param {Schedule} current
+   * @param {boolean} isCurrent
    * @returns {import('./ui/layout.js').Part[]}
    */
-  function render(current) {
+  function render(current, isCurrent) {
+    if (!current.scheduled && !isCurrent) return [el('p', {}, unknownBadge())];
     /** @type {(id: string, label: string, run: () => Promise<unknown>) => HTMLElement} */
     const action = (id, label, run) => Object.assign(button(label, () => run().then(schedule.refresh)), {id});
     const allOptions = el('a', {class: 'button', href: '#/do/backup/schedule/set'}, t('backup.schedule.options'));

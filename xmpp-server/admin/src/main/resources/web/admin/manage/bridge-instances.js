@@ -2,8 +2,8 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
-import {execute, query, withNotesOf} from '../api.js';
-import {connectionBadge, markUnknown} from './connection-state.js';
+import {execute} from '../api.js';
+import {connectionBadge} from './connection-state.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
 import {forAdmins, identifier, time} from './ui/layout.js';
@@ -22,7 +22,7 @@ import {recordTable, rowAction} from './ui/table.js';
  */
 /** @typedef {{at: string, cause: string, from: string, to?: string}} Failover */
 /** @typedef {{address: string, pool?: boolean, outage?: string, instances: Instance[], draining?: boolean, backlog: number, responseMillis?: number, failovers: Failover[]}} BridgeStatus */
-/** @typedef {BridgeStatus & {drainsAsAWhole: boolean, isUnknown: boolean}} Row */
+/** @typedef {BridgeStatus & {drainsAsAWhole: boolean}} Row */
 
 const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 'rest', draining: 'care', drained: 'rest', disconnected: 'rest',
   unresponsive: 'stop', unreachable: 'stop', suspected: 'care', waiting: 'care', refused: 'stop'});
@@ -30,12 +30,12 @@ const SIGNS = /** @type {const} */ ({active: 'well', standby: 'rest', starting: 
 /** @param {AbortSignal} signal */
 export function instanceList(signal) {
   const list = pagedList({
-    signal, pollMillis: 5000, load,
+    signal, pollMillis: 5000, load, live: true,
     table: {label: t('instances'), actions, columns: [
       {name: t('address'), cell: ({address, draining, pool, outage}) => el('div', {}, identifier(address), pool && el('div', {class: 'detail'}, t('pool')),
         draining && el('div', {}, badge('draining')), outage && el('div', {}, statusBadge('stop', t('bridge.no-new-calls')), el('div', {class: 'detail'}, english(outage))))},
-      {name: t('instances'), cell: ({address, instances, isUnknown}) => (instances.length && !isUnknown
-        ? el('div', {}, ...instances.map((each) => describe(address, each))) : connectionBadge({isUnknown}))},
+      {name: t('instances'), cell: ({address, instances}) => (instances.length
+        ? el('div', {}, ...instances.map((each) => describe(address, each))) : connectionBadge({}))},
       {name: t('instances.backlog'), cell: (bridge) => formatNumber(bridge.backlog)},
       {name: t('instances.response'), cell: ({responseMillis}) => (responseMillis === undefined ? t('instances.no-answer') : formatMillis(responseMillis))},
       {name: t('instances.last-failover'), cell: (bridge) => time(bridge.failovers[0]?.at)}]},
@@ -83,14 +83,17 @@ export function instanceList(signal) {
   return list;
 }
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function load(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function load(request, query) {
   const [result, {callbridges}] = await Promise.all([query('xmpp callbridge status'), query('xmpp callbridge list')]);
   // Gateways and service accounts cannot be drained, and a pool's instances are drained one by one.
   const drainable = /** @type {{callbridge: string, pool?: boolean}[]} */ (callbridges).filter((each) => !each.pool);
   const used = /** @type {BridgeStatus[]} */ (result.bridges).filter((each) => each.instances.length || each.failovers.length || each.draining || each.pool)
     .map((each) => ({...each, drainsAsAWhole: drainable.some(({callbridge}) => `${each.address}.`.startsWith(`${callbridge}.`))}));
-  return withNotesOf(result, slice(markUnknown(result, used), request));
+  return slice(used, request);
 }
 
 /** @param {Instance['role']} role */

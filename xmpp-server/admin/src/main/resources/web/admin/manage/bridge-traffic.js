@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {english} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
-import {query, withNotesOf} from '../api.js';
 import {identifier} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 
@@ -14,7 +13,7 @@ import {pagedList, slice} from './ui/paged-list.js';
 
 /** @param {AbortSignal} signal */
 export const trafficList = (signal) => pagedList({
-  signal, pollMillis: 5000, load,
+  signal, pollMillis: 5000, load, live: true,
   table: {label: t('traffic'), columns: [
     {name: t('address'), cell: ({address}) => identifier(address)},
     {name: t('traffic.to'), number: true, cell: ({toBridge}) => formatNumber(toBridge)},
@@ -24,11 +23,14 @@ export const trafficList = (signal) => pagedList({
     {name: t('traffic.requests'), cell: ({iqs}) => describeRequests(iqs)}]},
   empty: () => el('p', {class: 'soft'}, t('no-entries'))});
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function load(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function load(request, query) {
   const result = await query('xmpp callbridge status');
   const rows = /** @type {{address: string, traffic?: Traffic}[]} */ (result.bridges).flatMap(({address, traffic}) => (traffic ? [{address, ...traffic}] : []));
-  return withNotesOf(result, slice(rows, request));
+  return slice(rows, request);
 }
 
 /** @param {Returned[]} causes */

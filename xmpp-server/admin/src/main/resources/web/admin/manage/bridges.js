@@ -2,10 +2,10 @@
 import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
-import {execute, query, withNotesOf} from '../api.js';
+import {execute} from '../api.js';
 import {instanceList} from './bridge-instances.js';
 import {trafficList} from './bridge-traffic.js';
-import {connectionBadge, markUnknown} from './connection-state.js';
+import {connectionBadge} from './connection-state.js';
 import {addGateway, convertToGateway, gatewayList} from './gateways.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
 import {rotationAction, rotationBadge} from './secret-rotation.js';
@@ -26,7 +26,6 @@ import {recordTable, rowAction} from './ui/table.js';
  * @property {boolean} [pool]
  * @property {boolean} [handover]
  * @property {string[]} [connectedTo] the active node first, except in a pool
- * @property {boolean} [isUnknown]
  * @property {string} [refusal] why its latest login was refused
  * @property {string} [outage] why its pool cannot serve a new call
  */
@@ -42,9 +41,9 @@ export function show(view) {
     signal: view.signal, params: view.params, pollMillis: 5000, load,
     table: {label: t('nav.bridges'), actions, columns: [
       {name: t('address'), cell: (bridge) => el('div', {}, identifier(address(bridge)), bridge.pool && el('div', {class: 'detail'}, t('pool')))},
-      {name: t('state'), cell: state},
-      {name: t('node'), cell: ({connectedTo = [], pool}) => formatList(pool ? connectedTo : connectedTo.slice(0, 1))},
-      {name: t('standby-nodes'), cell: ({connectedTo = [], pool}) => formatList(pool ? [] : connectedTo.slice(1))},
+      {name: t('state'), live: true, cell: state},
+      {name: t('node'), live: true, cell: ({connectedTo = [], pool}) => formatList(pool ? connectedTo : connectedTo.slice(0, 1))},
+      {name: t('standby-nodes'), live: true, cell: ({connectedTo = [], pool}) => formatList(pool ? [] : connectedTo.slice(1))},
       {name: t('bridge.fingerprint'), cell: (bridge) => el('div', {}, identifier(bridge.fingerprint ?? ''), rotationBadge(bridge))},
       {name: t('bridge.manages'), cell: (bridge) => yesOrNo(Boolean(bridge.managesUsers))}]},
     empty: () => emptyState(t('bridges.none'), el('span', {}, t('bridges.setup')), commandLine('trestle bridge init'))});
@@ -69,10 +68,13 @@ export function show(view) {
   card('', list.element), card(t('traffic'), trafficList(view.signal).element), card(t('instances'), instances.element), card(t('gateways'), gateways.element));
 }
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function load(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function load(request, query) {
   const result = await query('xmpp callbridge list');
-  const page = slice(markUnknown(result, /** @type {Bridge[]} */ (result.callbridges)), request);
+  const page = slice(/** @type {Bridge[]} */ (result.callbridges), request);
   if (page.rows.some((bridge) => !bridge.connectedTo)) {
     /** @type {import('../api-types.js').Refusal[]} */
     const refusals = (await query('xmpp refusals')).refusals;
@@ -83,13 +85,12 @@ async function load(request) {
     const statuses = (await query('xmpp callbridge status')).bridges;
     for (const bridge of page.rows) bridge.outage = statuses.find((each) => each.address === address(bridge))?.outage;
   }
-  return withNotesOf(result, page);
+  return page;
 }
 
 /** @param {Bridge} bridge */
 function state(bridge) {
-  const {connectedTo, refusal, outage, isUnknown} = bridge;
-  if (isUnknown) return connectionBadge(bridge);
+  const {connectedTo, refusal, outage} = bridge;
   if (outage && (connectedTo || !refusal)) return statusBadge('stop', t('bridge.no-new-calls'));
   return refusal && !connectedTo ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : connectionBadge(bridge);
 }
@@ -110,7 +111,7 @@ function add() {
 
 /** @param {string} name */
 const showSecret = (name) => detailsDialog(name,
-  async () => /** @type {Bridge[]} */ ((await query('xmpp callbridge list', {'show-secrets': true})).callbridges).filter((each) => each.callbridge === name),
+  async (query) => /** @type {Bridge[]} */ ((await query('xmpp callbridge list', {'show-secrets': true})).callbridges).filter((each) => each.callbridge === name),
   (found) => (found.length ? credentials(found[0]) : [t('no-entries')]));
 
 /** @param {Bridge} bridge */
@@ -135,7 +136,7 @@ function changePool({callbridge: name, pool, handover}) {
 }
 
 /** @param {string} name */
-const test = (name) => detailsDialog(t('test.title', {name}), () => query('probe callbridge', {name}), (result) => [overallResult(result),
+const test = (name) => detailsDialog(t('test.title', {name}), (query) => query('probe callbridge', {name}), (result) => [overallResult(result),
   ...result.nodes.flatMap((/** @type {{node: string, steps: any[]}} */ {node, steps}) => [el('h3', {}, node), recordTable({label: node, columns: [
     {name: t('result'), cell: (/** @type {any} */ step) => outcomeBadge(step.success)}, {name: t('details'), cell: (step) => english(step.words)}]}, steps)])]);
 

@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {copyableText} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {startDownload} from '../commands/download.js';
 import {detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, selectField, textField} from './ui/fields.js';
@@ -27,9 +27,9 @@ export function show(view) {
     {name: t('history.peak'), number: true, cell: (record) => formatNumber(record.peakParticipants)}]};
   const list = pagedList({
     signal, table, params: view.params, pollMillis: 10_000,
-    load: async ({offset, limit}) => pageOf(await query('call history list', {offset, limit}), 'calls'),
+    load: async ({offset, limit}, query) => pageOf(await query('call history list', {offset, limit}), 'calls'),
     empty: () => el('p', {class: 'soft'}, t('history.none'))});
-  const settings = loader({signal, pollMillis: 10_000, load: () => query('call history status'),
+  const settings = loader({signal, pollMillis: 10_000, load: (query) => query('call history status'),
     /** @returns {import('./ui/layout.js').Part[]} */
     render: ({retentionDays, webhook, undeliveredEvents}) => [
       facts([t('history.retention'), formatNumber(retentionDays)], [t('history.webhook'), webhook ? identifier(webhook) : t('not-set')],
@@ -59,7 +59,7 @@ function participantsAction({call, name}) {
     {name: t('reason'), cell: (record) => t(`history.reason.${record.reason}`)}]};
   return rowAction(`participants-${call}`, t('call.participants'), name, () => detailsDialog(name, async () => call, (_, signal) => [pagedList({
     signal, table,
-    load: async ({offset, limit}) => pageOf(await query('call history participants', {call, offset, limit}), 'participants'),
+    load: async ({offset, limit}, query) => pageOf(await query('call history participants', {call, offset, limit}), 'participants'),
     empty: () => el('p', {class: 'soft'}, t('history.nobody'))}).element]));
 }
 

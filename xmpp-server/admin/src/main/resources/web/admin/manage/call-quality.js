@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {formatMillis, formatNumber, t} from '../../shared/i18n.js';
-import {query} from '../api.js';
 import {detailsDialog} from './ui/dialogs.js';
 import {identifier, time} from './ui/layout.js';
 import {pagedList, pageOf} from './ui/paged-list.js';
@@ -36,7 +35,7 @@ const measuredColumns = () => [
  * @param {{id: string, name: string}} call
  */
 export const qualityAction = ({id, name}) =>
-  rowAction(`quality-${id}`, t('quality'), name, () => detailsDialog(name, () => query('call quality', {space: id}), members));
+  rowAction(`quality-${id}`, t('quality'), name, () => detailsDialog(name, (query) => query('call quality', {space: id}), members));
 
 /** @param {{calls: CallQuality[]}} result */
 function members({calls}) {
@@ -65,7 +64,7 @@ export function recentCalls(signal) {
     {name: t('call.participants'), number: true, cell: (call) => formatNumber(call.participants)},
     ...measuredColumns()]};
   return pagedList({
-    signal, table, limit: 10, pollMillis: 10_000,
-    load: async ({offset, limit}) => pageOf(await query('call quality', {only: 'ended', offset, limit}), 'calls'),
+    signal, table, limit: 10, pollMillis: 10_000, live: true,
+    load: async ({offset, limit}, query) => pageOf(await query('call quality', {only: 'ended', offset, limit}), 'calls'),
     empty: () => el('p', {class: 'soft'}, t('calls.recent.none'))});
 }

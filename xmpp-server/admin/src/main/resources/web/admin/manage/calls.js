@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {query, withNotesOf} from '../api.js';
 import {qualityAction, qualityBadge} from './call-quality.js';
 import {confirmAndRun, detailsDialog, runNow} from './ui/dialogs.js';
 import {forAdmins, identifier, time} from './ui/layout.js';
@@ -28,13 +27,13 @@ const MAX_RATED_CALLS = 1000;
 /** @param {AbortSignal} signal */
 export function liveCalls(signal) {
   const list = pagedList({
-    signal, limit: 10, pollMillis: 3000,
-    load: async (request) => {
+    signal, limit: 10, pollMillis: 3000, live: true,
+    load: async (request, query) => {
       // The calls must stay controllable even if their quality cannot be loaded.
       const [result, reported] = await Promise.all([query('call list'), query('call quality', {only: 'live', limit: MAX_RATED_CALLS}).catch(() => ({calls: []}))]);
       const ratings = new Map(/** @type {Call[]} */ (reported.calls).map((call) => [call.id, call.quality]));
       // The duration is dropped because it would redraw the table at every poll.
-      return withNotesOf(result, slice(/** @type {Call[]} */ (result.calls).map((call) => ({...call, durationSeconds: 0, quality: ratings.get(call.id)})), request));
+      return slice(/** @type {Call[]} */ (result.calls).map((call) => ({...call, durationSeconds: 0, quality: ratings.get(call.id)})), request);
     },
     table: {label: t('calls'), actions, columns: [
       {name: t('space'), cell: (call) => el('bdi', {}, call.name)},
@@ -50,7 +49,7 @@ export function liveCalls(signal) {
    * @returns {import('./ui/layout.js').Part[]}
    */
   function actions({id, name, space, locked}) {
-    return [rowAction('participants', t('call.participants'), name, () => detailsDialog(name, () => query('call show', {space}), participants)),
+    return [rowAction('participants', t('call.participants'), name, () => detailsDialog(name, (query) => query('call show', {space}), participants)),
       qualityAction({id, name}), ...forAdmins(
       rowAction('lock', t(locked ? 'call.unlock' : 'call.lock'), name,
         () => runNow(t(locked ? 'call.unlock.done' : 'call.lock.done'), locked ? 'call unlock' : 'call lock', {space}).then(list.refresh)),

@@ -1,7 +1,7 @@
 // The dialog that installs a key and a certificate. It shows the certificate's contents before anything changes.
 import {el, fill} from '../../shared/dom.js';
 import {t} from '../../shared/i18n.js';
-import {ApiError, execute, fileContent, query} from '../api.js';
+import {ApiError, execute, fileContent, read} from '../api.js';
 import {formDialog} from './ui/dialogs.js';
 import {checkbox, fileField, selectField} from './ui/fields.js';
 import {errorNotice} from './ui/layout.js';
@@ -17,7 +17,7 @@ export function uploadCertificate(describe) {
   force.element.hidden = true;
 
   // Without this list, the other two targets are still available.
-  query('xmpp multi_domain list').then(({domains}) => target.input.append(...domains.map((/** @type {{domain: string}} */ {domain}) =>
+  read((query) => query('xmpp multi_domain list')).then(({data: {domains}}) => target.input.append(...domains.map((/** @type {{domain: string}} */ {domain}) =>
     el('option', {value: 'xmpp multi_domain add', 'data-domain': domain}, t('certificate.target.domain', {domain})))), () => {});
 
   async function inspect() {

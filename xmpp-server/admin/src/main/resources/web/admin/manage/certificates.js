@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatDate, formatList, formatSeconds, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {findingNotice} from '../doctor.js';
 import {publishedNames} from '../dashboard/edges.js';
 import {uploadCertificate} from './certificate-upload.js';
@@ -27,9 +27,9 @@ export function show(view) {
       findings.length > 0 && el('ol', {class: 'wrongs'}, ...findings.map((finding, i) => findingNotice(finding, i === 0, []))),
       ...(certificates.length ? certificates.map((each) => certificateCard(each, findings.length > 0)) : [emptyState(t('no-entries'))])]});
   /** @type {ReturnType<typeof loader>} */
-  const acme = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki acme status'),
+  const acme = loader({signal: view.signal, pollMillis: 30_000, load: (query) => query('pki acme status'),
     render: (status) => [status.enabled && acmeCard(status, () => renew().then(acme.refresh).then(list.refresh))]});
-  const edges = loader({signal: view.signal, load: async () => (await query('edge status')).published,
+  const edges = loader({signal: view.signal, load: async (query) => (await query('edge status')).published,
     render: (published) => [published.length > 0 && card(t('edges'), publishedNames(published))]});
   showPage(view, {title: t('nav.certificates'), lead: t('certificates.lead'), actions: [
     el('a', {class: 'button', href: '#/do/pki/list'}, t('certificates.files')),
@@ -39,11 +39,12 @@ export function show(view) {
 
 /**
  * Adds the doctor's findings, because only the doctor tests the certificates under the names that DNS publishes.
+ * @param {import('../api.js').Query} query
  * @returns {Promise<{certificates: (Certificate & {uses: Use[], problems?: string[]})[], findings: import('../doctor.js').Finding[]}>}
  */
-async function loadCertificates() {
+async function loadCertificates(query) {
   const [usage, report] = await Promise.all([query('pki usage'), /** @type {Promise<import('../doctor.js').Report | null>} */ (query('xmpp doctor').catch(() => null))]);
-  return Object.assign(usage, {findings: (report?.findings ?? []).filter(({layer}) => layer === 'certificate')});
+  return {...usage, findings: (report?.findings ?? []).filter(({layer}) => layer === 'certificate')};
 }
 
 /**

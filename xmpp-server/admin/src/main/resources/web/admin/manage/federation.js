@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {commandLine, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
-import {query, withNotesOf} from '../api.js';
 import {outcomeBadge} from './probe-result.js';
 import {detailsDialog} from './ui/dialogs.js';
 import {card, facts, identifier, showPage, time} from './ui/layout.js';
@@ -32,7 +31,7 @@ const POLL_MILLIS = 5000;
 export function show(view) {
   const {signal, params} = view;
   const links = pagedList({
-    signal, params, pollMillis: POLL_MILLIS, load: loadLinks,
+    signal, params, pollMillis: POLL_MILLIS, load: loadLinks, live: true,
     filters: [{name: 'domain', label: t('federation.search')}],
     table: {label: t('federation.links'), actions: (link) => [rowAction('test', t('test'), link.remote, () => test(link))], columns: [
       {name: t('federation.remote'), cell: (link) => identifier(link.remote)},
@@ -45,24 +44,30 @@ export function show(view) {
     empty: () => emptyState(t('federation.none'))});
 
   showPage(view, {title: t('nav.federation'), lead: t('federation.lead')},
-    card('', loader({signal, load: () => query('xmpp federation'), render: settings}).element),
+    card('', loader({signal, load: (query) => query('xmpp federation'), render: settings}).element),
     card(t('federation.links'), links.element),
-    card(t('federation.refused'), loader({signal, pollMillis: POLL_MILLIS, load: () => query('xmpp federation links'), render: refusals}).element));
+    card(t('federation.refused'), loader({signal, pollMillis: POLL_MILLIS, load: (query) => query('xmpp federation links'), render: refusals}).element));
 }
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function loadLinks(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function loadLinks(request, query) {
   const result = await query('xmpp federation links');
   const wanted = (request.filters.domain ?? '').toLowerCase();
-  return withNotesOf(result, slice(/** @type {Link[]} */ (result.links).filter((link) => link.remote.includes(wanted)), request));
+  return slice(/** @type {Link[]} */ (result.links).filter((link) => link.remote.includes(wanted)), request);
 }
 
-/** @param {{mode: string, rules: {allowed: boolean}[]}} policy */
-const settings = ({mode, rules}) => [
+/**
+ * @param {{mode: string, rules: {allowed: boolean}[]}} policy
+ * @param {boolean} isCurrent
+ */
+const settings = ({mode, rules}, isCurrent) => [
   facts([t('federation.mode'), t(`federation.mode.${mode}`)],
     [t('federation.allowed'), String(rules.filter((rule) => rule.allowed).length)],
     [t('federation.denied'), String(rules.filter((rule) => !rule.allowed).length)]),
-  ...(mode === 'off' ? [el('p', {}, t('federation.setup')), commandLine('xmpp federation mode allow-list')] : [])];
+  ...(mode === 'off' && isCurrent ? [el('p', {}, t('federation.setup')), commandLine('xmpp federation mode allow-list')] : [])];
 
 /** @param {Link} link */
 function state(link) {
@@ -80,7 +85,7 @@ const refusals = (result) => [
   result.silentNodes.length > 0 && el('p', {class: 'small'}, t('federation.silent', {nodes: formatList(result.silentNodes)}))];
 
 /** @param {Link} link */
-const test = ({remote, local}) => detailsDialog(t('test.title', {name: remote}), () => query('probe server', {domain: remote, from: local}), (result) => [
+const test = ({remote, local}) => detailsDialog(t('test.title', {name: remote}), (query) => query('probe server', {domain: remote, from: local}), (result) => [
   el('div', {role: 'status'}, outcomeBadge(result.success)),
   recordTable({label: remote, columns: [
     {name: t('result'), cell: (/** @type {{success: boolean, description: string}} */ step) => outcomeBadge(step.success)},

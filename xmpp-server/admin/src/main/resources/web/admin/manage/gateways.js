@@ -2,8 +2,8 @@
 import {el} from '../../shared/dom.js';
 import {copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query, withNotesOf} from '../api.js';
-import {connectionBadge, markUnknown} from './connection-state.js';
+import {execute} from '../api.js';
+import {connectionBadge} from './connection-state.js';
 import {rotationAction, rotationBadge} from './secret-rotation.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
@@ -33,8 +33,8 @@ export function gatewayList(signal) {
     signal, pollMillis: 5000, load,
     table: {label: t('gateways'), actions, columns: [
       {name: t('address'), cell: addressOf},
-      {name: t('state'), cell: (/** @type {Gateway} */ gateway) => el('div', {}, connectionBadge(gateway), rotationBadge(gateway))},
-      {name: t('node'), cell: (gateway) => gateway.connectedTo?.[0]},
+      {name: t('state'), live: true, cell: (/** @type {Gateway} */ gateway) => el('div', {}, connectionBadge(gateway), rotationBadge(gateway))},
+      {name: t('node'), live: true, cell: (gateway) => gateway.connectedTo?.[0]},
       {name: t('gateway.privileges'), cell: (gateway) => identifier(gateway.privileges.join(' '))},
       {name: t('gateway.federated'), cell: (gateway) => yesOrNo(gateway.federated)}]},
     empty: () => emptyState(t('gateways.none'), el('span', {}, t('gateways.none.why')))});
@@ -55,10 +55,13 @@ export function gatewayList(signal) {
   return list;
 }
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function load(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function load(request, query) {
   const result = await query('xmpp component list');
-  return withNotesOf(result, slice(markUnknown(result, /** @type {Gateway[]} */ (result.components)), request));
+  return slice(/** @type {Gateway[]} */ (result.components), request);
 }
 
 /** @param {Gateway} gateway */
@@ -79,7 +82,7 @@ export const convertToGateway = (name) => confirmAndRun({title: t('gateway.conve
 
 /** @param {string} name */
 const showSecret = (name) => detailsDialog(name,
-  async () => /** @type {Gateway[]} */ ((await query('xmpp component list', {'show-secrets': true})).components).filter((each) => each.component === name),
+  async (query) => /** @type {Gateway[]} */ ((await query('xmpp component list', {'show-secrets': true})).components).filter((each) => each.component === name),
   (found) => (found.length ? credentials(found[0]) : [t('no-entries')]));
 
 /** @param {Gateway} gateway */

@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, selectField, textField} from './ui/fields.js';
 import {button, card, forAdmins, identifier, showPage, yesOrNo} from './ui/layout.js';
@@ -16,7 +16,7 @@ export function show(view) {
   const list = pagedList({
     signal: view.signal, params: view.params,
     filters: [{name: 'search', label: t('groups.search')}],
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp group list', {...filters, offset, limit}), 'groups'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('xmpp group list', {...filters, offset, limit}), 'groups'),
     table: {label: t('groups'), actions, columns: [
       {name: t('name'), cell: ({group, description, directory}) =>
         el('div', {}, el('bdi', {}, group), (directory || description) && el('div', {class: 'detail'}, el('bdi', {}, directory ? 'LDAP' : description)))},
@@ -30,7 +30,7 @@ export function show(view) {
    */
   function actions(row) {
     const {group, directory} = row;
-    const open = () => detailsDialog(group, () => query('xmpp group show', {group}), (_, signal) => details(row, signal));
+    const open = () => detailsDialog(group, (query) => query('xmpp group show', {group}), (_, signal) => details(row, signal));
     return [rowAction('details', t('details'), group, () => open().then(list.refresh)), ...(directory ? [] : forAdmins(
       rowAction('edit', t('edit'), group, () => edit(row).then(list.refresh)),
       rowAction('delete', t('delete'), group, () => confirmAndRun({title: t('delete.title', {name: group}), effect: t('group.delete.effect'),
@@ -47,15 +47,14 @@ export function show(view) {
  * @param {AbortSignal} signal
  */
 function details({group, directory}, signal) {
-  const load = () => query('xmpp group show', {group});
   const common = {signal, limit: 10, empty: () => el('p', {class: 'soft'}, t('no-entries'))};
   /** @type {(name: string, command: string, fields: Record<string, unknown>, done: () => unknown) => import('./ui/layout.js').Part[]} */
   const removal = (name, command, fields, done) => forAdmins(rowAction('delete', t('group.remove'), name, () => confirmAndRun({
     title: t('group.remove.title', {name, group}), effect: t('group.remove.effect'), submit: t('group.remove'), success: t('saved')}, command, {group, ...fields}).then(done)));
-  const members = pagedList({...common, load: async (request) => slice((await load()).members, request),
+  const members = pagedList({...common, load: async (request, query) => slice((await query('xmpp group show', {group})).members, request),
     table: {label: t('group.members'), columns: [{name: t('address'), cell: (jid) => identifier(jid)}],
       actions: (jid) => (directory ? [] : removal(jid, 'xmpp group member del', {jid: [jid]}, () => { members.refresh(); }))}});
-  const rooms = pagedList({...common, load: async (request) => slice(Object.entries((await load()).rooms), request),
+  const rooms = pagedList({...common, load: async (request, query) => slice(Object.entries((await query('xmpp group show', {group})).rooms), request),
     table: {label: t('nav.rooms'), columns: [{name: t('address'), cell: ([room]) => identifier(room)}, {name: t('role'), cell: ([, affiliation]) => t(`muc.${affiliation}`)}],
       actions: ([room]) => removal(room, 'xmpp group room del', {room}, () => { rooms.refresh(); })}});
   return [

@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {english, qualifyCommands, statusBadge} from '../../shared/components.js';
 import {formatSeconds, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {timeline} from '../dashboard/timeline.js';
 import {outcomeBadge} from './probe-result.js';
 import {detailsDialog} from './ui/dialogs.js';
@@ -15,9 +15,9 @@ const POLL_MILLIS = 5000;
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const {signal} = view;
-  const alarms = loader({signal, pollMillis: POLL_MILLIS, load: () => query('xmpp alarms'), render: (result) =>
+  const alarms = loader({signal, pollMillis: POLL_MILLIS, load: (query) => query('xmpp alarms'), render: (result) =>
     [result.alarms.length ? el('ul', {class: 'wrongs'}, ...result.alarms.map(alarmNotice)) : el('p', {}, statusBadge('well', t('alarms.none')))]});
-  const incidents = loader({signal, pollMillis: POLL_MILLIS, load: () => query('xmpp cluster incidents'), render: (result) => timeline(result.incidents, true)});
+  const incidents = loader({signal, pollMillis: POLL_MILLIS, load: (query) => query('xmpp cluster incidents'), render: (result) => timeline(result.incidents, true)});
   showPage(view, {title: t('nav.incidents'), lead: t('incidents.lead'), actions: forAdmins(button(t('alarms.test'), sendTestAlarm))},
     card(t('alarms'), alarms.element), card(t('incidents.history'), incidents.element));
 }

@@ -3,7 +3,7 @@ import {el} from '../../shared/dom.js';
 import {copyableText, emptyState} from '../../shared/components.js';
 import {formatList, formatSeconds, formatTime, t} from '../../shared/i18n.js';
 import {qrCode} from '../../shared/qr-code.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {confirmAndRun, formDialog} from './ui/dialogs.js';
 import {selectField, textField} from './ui/fields.js';
 import {button, card, forAdmins, identifier, showPage, time} from './ui/layout.js';
@@ -19,7 +19,7 @@ export function show(view) {
   const list = pagedList({
     signal: view.signal, params: view.params, pollMillis: 10_000,
     filters: [{name: 'search', label: t('links.search')}],
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp invite list', {...filters, offset, limit}), 'links'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('xmpp invite list', {...filters, offset, limit}), 'links'),
     table: {label: t('links'), actions, columns: [
       {name: t('address'), cell: ({jid, note}) => el('div', {}, jid ? identifier(jid) : t('link.anyone'), note && el('div', {class: 'detail'}, el('bdi', {}, note)))},
       {name: t('link.kind'), cell: ({kind}) => (kind === 'reset' ? t('password.new') : t(kind === 'contact' ? 'link.contact' : 'link.account'))},

@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatLogTime, t} from '../../shared/i18n.js';
-import {query} from '../api.js';
 import {button, card, identifier, showPage} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 
@@ -15,7 +14,7 @@ export function show(view) {
   const list = pagedList({
     signal: view.signal, params: view.params, limit: 50,
     filters: [{name: 'search', label: t('log.search')}, {name: 'level', label: t('log.level'), options: [['', t('log.all')], ['warn', t('log.warnings')]]}],
-    load: async (request) => {
+    load: async (request, query) => {
       lines ??= /** @type {LogLine[]} */ ((await query('xmpp log')).lines);
       const {search = '', level} = request.filters;
       return slice(lines.filter((line) => (!level || ['warn', 'error'].includes(line.level))

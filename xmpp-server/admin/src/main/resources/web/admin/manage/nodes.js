@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {consoleOf, isServing} from '../dashboard/verdict.js';
 import {formDialog, runNow} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
@@ -19,7 +19,7 @@ const POLL_MILLIS = 2000;
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
-  const own = loader({signal: view.signal, pollMillis: POLL_MILLIS, load: () => query('node status'), render: ownCard});
+  const own = loader({signal: view.signal, pollMillis: POLL_MILLIS, load: (query) => query('node status'), render: ownCard});
   const members = loader({signal: view.signal, pollMillis: POLL_MILLIS, load: loadMembers, render: (rows) => [memberTable(rows)]});
 
   /**
@@ -41,7 +41,8 @@ export function show(view) {
   showPage(view, {title: t('nav.nodes'), lead: t('nodes.lead')}, own.element, card(t('nodes.members'), members.element));
 }
 
-async function loadMembers() {
+/** @param {import('../api.js').Query} query */
+async function loadMembers(query) {
   /** @type {import('../api-types.js').Status} */
   const status = await query('xmpp cluster status');
   return status.peers.map((peer) => {

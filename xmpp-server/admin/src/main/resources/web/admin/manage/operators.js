@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query, withNotesOf} from '../api.js';
+import {execute} from '../api.js';
 import {ownAccountWarning} from '../own-account.js';
 import {confirmAndRun, formDialog} from './ui/dialogs.js';
 import {passwordField, selectField, textField} from './ui/fields.js';
@@ -40,10 +40,13 @@ export function show(view) {
   card('', list.element));
 }
 
-/** @param {import('./ui/paged-list.js').PageRequest} request */
-async function load(request) {
+/**
+ * @param {import('./ui/paged-list.js').PageRequest} request
+ * @param {import('../api.js').Query} query
+ */
+async function load(request, query) {
   const result = await query('user list');
-  return withNotesOf(result, slice(/** @type {Operator[]} */ (result.users), request));
+  return slice(/** @type {Operator[]} */ (result.users), request);
 }
 
 const roleField = () => selectField(t('role'), ROLES.map((role) => [role, t(`operator.role.${role}`)]));

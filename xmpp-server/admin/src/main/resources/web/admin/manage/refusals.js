@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {english} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {query, withNotesOf} from '../api.js';
 import {card, identifier, time} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 
@@ -13,9 +12,9 @@ import {pagedList, slice} from './ui/paged-list.js';
  */
 export const refusalsCard = (title, command, signal) => card(title, pagedList({
   signal, limit: 10, pollMillis: 10_000,
-  load: async (request) => {
+  load: async (request, query) => {
     const result = await query(command);
-    return withNotesOf(result, slice(/** @type {(import('../api-types.js').Refusal & {address: string})[]} */ (result.refusals), request));
+    return slice(/** @type {(import('../api-types.js').Refusal & {address: string})[]} */ (result.refusals), request);
   },
   table: {label: title, columns: [
     {name: t('reason'), cell: (refusal) => english(refusal.detail)},

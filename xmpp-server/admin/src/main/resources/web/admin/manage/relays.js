@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatBytes, formatNumber, t} from '../../shared/i18n.js';
-import {execute, query, withNotesOf} from '../api.js';
+import {execute} from '../api.js';
 import {outcomeBadge, overallResult} from './probe-result.js';
 import {refusalsCard} from './refusals.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
@@ -31,23 +31,28 @@ const POLL_MILLIS = 5000;
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const {signal} = view;
-  const relays = loader({signal, pollMillis: POLL_MILLIS, load: loadRelays, render: (rows) => [rows.length ? relayTable(rows) : emptyState(t('relays.none'), el('span', {}, t('relays.none.why')))]});
+  const relays = loader({signal, pollMillis: POLL_MILLIS, load: loadRelays, live: true,
+    render: (rows) => [rows.length ? relayTable(rows) : emptyState(t('relays.none'), el('span', {}, t('relays.none.why')))]});
   /** @type {ReturnType<typeof loader>} */
-  const own = loader({signal, pollMillis: POLL_MILLIS, load: () => query('turn'), render: (relay) => ownRelay(relay, () => Promise.all([relays.refresh(), own.refresh()]))});
-  const edges = loader({signal, pollMillis: POLL_MILLIS, load: loadEdges, render: (rows) => [rows.length > 0 && card(t('relays.edges'), edgeTable(rows))]});
+  const own = loader({signal, pollMillis: POLL_MILLIS, load: (query) => query('turn'), render: (relay) => ownRelay(relay, () => Promise.all([relays.refresh(), own.refresh()]))});
+  const edges = loader({signal, pollMillis: POLL_MILLIS, load: loadEdges,
+    render: (rows, isCurrent) => [rows.length > 0 && card(t('relays.edges'), edgeTable(rows, isCurrent))]});
   edges.element.classList.add('optional');
   showPage(view, {title: t('nav.relays'), lead: t('relays.lead'),
     actions: [button(t('relays.test'), test), el('a', {class: 'button', href: '/relay-check'}, t('check-network'))]},
   card('', relays.element), edges.element, card(t('relay.own'), own.element), refusalsCard(t('relays.refused'), 'turn refusals', signal));
 }
 
-/** @returns {Promise<Relay[]>} */
-async function loadRelays() {
+/**
+ * @param {import('../api.js').Query} query
+ * @returns {Promise<Relay[]>}
+ */
+async function loadRelays(query) {
   const [result, load] = await Promise.all([query('turn relays'), /** @type {Promise<import('../api-types.js').Load>} */ (query('xmpp load'))]);
-  return withNotesOf(result, result.relays.map((/** @type {Relay} */ relay) => {
+  return result.relays.map((/** @type {Relay} */ relay) => {
     const usage = load.nodes.find((each) => each.node === relay.node && each.answers);
     return {...relay, usage: usage && {...usage, at: undefined, delayMicros: undefined}};
-  }));
+  });
 }
 
 /** @param {Relay[]} rows */
@@ -60,20 +65,26 @@ const relayTable = (rows) => recordTable({label: t('nav.relays'), columns: [
   {name: t('relay.allocations'), number: true, cell: ({usage}) => usage && formatNumber((usage.relaysUdp ?? 0) + (usage.relaysTcp ?? 0) + (usage.relaysTls ?? 0))},
   {name: t('relayed'), number: true, cell: ({usage}) => usage && formatBytes(usage.bytesRelayed ?? 0)}]}, rows);
 
-/** Returns the edges without their timers and counters, which would redraw the table at every poll. */
-const loadEdges = async () => /** @type {Edge[]} */ ((await query('edge status')).edges).map(({name, draining, publicAddress, turnName, ports, relay}) =>
+/**
+ * Returns the edges without their timers and counters, which would redraw the table at every poll.
+ * @param {import('../api.js').Query} query
+ */
+const loadEdges = async (query) => /** @type {Edge[]} */ ((await query('edge status')).edges).map(({name, draining, publicAddress, turnName, ports, relay}) =>
   ({name, draining, publicAddress, turnName, ports, relay: relay && {running: relay.running, allocations: relay.allocations}}));
 
-/** @param {Awaited<ReturnType<typeof loadEdges>>} rows */
-const edgeTable = (rows) => recordTable({label: t('relays.edges'), columns: [
+/**
+ * @param {Awaited<ReturnType<typeof loadEdges>>} rows
+ * @param {boolean} isCurrent
+ */
+const edgeTable = (rows, isCurrent) => recordTable({label: t('relays.edges'), columns: [
   {name: t('name'), cell: (edge) => edge.name},
-  {name: t('state'), cell: edgeState},
+  {name: t('state'), live: true, cell: edgeState},
   {name: t('address'), cell: ({publicAddress, turnName}) =>
     el('div', {}, publicAddress && identifier(publicAddress), turnName && el('div', {class: 'detail'}, identifier(turnName)))},
   {name: t('relay.ports'), cell: ({ports: open, turnName}) => open && identifier([`UDP/TCP ${open.turn}`, open.https && `TCP ${open.https}`,
     turnName && (open.https || open.turnTls) && `TLS ${open.https || open.turnTls}`].filter(Boolean).join(' · '))},
   {name: t('relay.range'), cell: ({ports: open}) => open && identifier(`${open.firstRelay}-${open.lastRelay}`)},
-  {name: t('relay.allocations'), number: true, cell: ({relay}) => relay && formatNumber(relay.allocations)}]}, rows);
+  {name: t('relay.allocations'), number: true, live: true, cell: ({relay}) => relay && formatNumber(relay.allocations)}]}, rows, isCurrent);
 
 /** @param {Pick<Edge, 'relay' | 'draining'>} edge */
 function edgeState({relay, draining}) {
@@ -109,7 +120,7 @@ function loadMeter(relay) {
 function ownRelay(relay, refresh) {
   /** @type {(text: string | null) => import('./ui/layout.js').Part} */
   const optional = (text) => (text ? identifier(text) : t('not-set'));
-  const running = relay.status === 'TURN server running';
+  const running = relay.status === 'TURN server running', starting = relay.status.startsWith('TURN server starting');
   return [
     facts([t('state'), running ? statusBadge('well', t('relay.running')) : english(relay.status)], [t('address'), optional(relay.relayAddress)],
       [t('relay.public'), optional(relay.publicIp)], [t('relay.range'), optional(relay.relayPorts)], [t('relay.tls-name'), optional(relay.tlsName)],
@@ -117,7 +128,7 @@ function ownRelay(relay, refresh) {
     warnings(relay.tlsAdvice ? [relay.tlsAdvice] : []),
     ...forAdmins(el('div', {class: 'actions'},
       button(t('relay.public.set'), () => setPublicAddress(relay.publicIp).then(refresh), 'little'),
-      relay.enabled && running ? button(t('disable'), () => disable().then(refresh), 'little danger')
+      relay.enabled && (running || starting) ? button(t('disable'), () => disable().then(refresh), 'little danger')
         : button(t('enable'), () => runNow(t('relay.enabled'), 'turn enable').then(refresh), 'little')))];
 }
 
@@ -130,7 +141,7 @@ function setPublicAddress(current) {
 
 const disable = () => confirmAndRun({title: t('relay.disable.title'), effect: t('relay.disable.effect'), submit: t('disable'), success: t('relay.disabled')}, 'turn disable');
 
-const test = () => detailsDialog(t('relays.test'), () => query('turn probe'), (result) => [
+const test = () => detailsDialog(t('relays.test'), (query) => query('turn probe'), (result) => [
   overallResult(result), el('p', {class: 'soft small'}, t('relays.test.scope')),
   recordTable({label: t('relays.test'), columns: [
     {name: t('relay.path'), cell: (/** @type {any} */ probe) => identifier(`${probe.from} → ${probe.to} (${probe.transport})`)},

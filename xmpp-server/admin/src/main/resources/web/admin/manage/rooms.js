@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState} from '../../shared/components.js';
 import {formatBytes, formatNumber, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {detailsDialog, formDialog} from './ui/dialogs.js';
 import {textField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, yesOrNo} from './ui/layout.js';
@@ -17,12 +17,12 @@ export function show(view) {
   const list = pagedList({
     signal: view.signal, params: view.params,
     filters: [{name: 'search', label: t('rooms.search')}, {name: 'sort', sorts: true, label: t('sort'), options: [['', t('rooms.by-address')], ['size', t('rooms.by-size')]]}],
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp room list', {sort: 'address', ...filters, offset, limit}), 'rooms'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('xmpp room list', {sort: 'address', ...filters, offset, limit}), 'rooms'),
     table: {label: t('nav.rooms'), actions, columns: [
       {name: t('address'), cell: ({room, name}) => el('div', {}, identifier(room), name && el('div', {class: 'detail'}, el('bdi', {}, name)))},
       {name: t('room.kind'), cell: (room) => t(room.persistent ? 'room.persistent' : 'room.temporary')},
       {name: t('room.creator'), cell: (room) => room.creator && identifier(room.creator)},
-      {name: t('room.occupants'), number: true, cell: (room) => formatNumber(room.occupants)},
+      {name: t('room.occupants'), number: true, live: true, cell: (room) => formatNumber(room.occupants)},
       {name: t('room.size'), number: true, cell: (room) => formatBytes(room.bytes)}]},
     empty: () => emptyState(t('rooms.none'), el('span', {}, t('rooms.none.why')))});
 

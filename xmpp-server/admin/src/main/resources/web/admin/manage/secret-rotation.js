@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {copyableText, statusBadge} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {formDialog} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
 import {identifier} from './ui/layout.js';
@@ -41,7 +41,7 @@ const rotate = (family, name) => formDialog({title: t('rotation.start.title', {n
  */
 function retire(family, name) {
   const closed = new AbortController(), force = checkbox(t('rotation.retire.force'));
-  const users = loader({signal: closed.signal, load: () => query('xmpp callbridge status', {name}), render: ({bridges}) =>
+  const users = loader({signal: closed.signal, load: (query) => query('xmpp callbridge status', {name}), render: ({bridges}) =>
     describeUsers(bridges.flatMap((/** @type {{rotation?: {users: SecretUser[]}}} */ {rotation}) => rotation?.users ?? []))});
   return formDialog({title: t('rotation.retire.title', {name}), submit: t('rotation.retire'), success: t('rotation.retire.done'), danger: true,
     parts: [users.element, force.element], run: () => execute(`${family} retire-secret`, {name, force: force.input.checked})}).finally(() => closed.abort());

@@ -2,7 +2,6 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {query} from '../api.js';
 import {refusalsCard} from './refusals.js';
 import {confirmAndRun} from './ui/dialogs.js';
 import {card, forAdmins, identifier, showPage, time} from './ui/layout.js';
@@ -25,9 +24,9 @@ const STATUS_ICONS = /** @type {const} */ ({session: 'well', away: 'care', activ
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const list = pagedList({
-    signal: view.signal, params: view.params, byCursor: true, pollMillis: 5000,
+    signal: view.signal, params: view.params, byCursor: true, pollMillis: 5000, live: true,
     filters: [{name: 'part', label: t('sessions.search')}],
-    load: async ({filters, limit, after}) => pageOf(await query('xmpp sessions', {...filters, limit, after}), 'sessions'),
+    load: async ({filters, limit, after}, query) => pageOf(await query('xmpp sessions', {...filters, limit, after}), 'sessions'),
     table: {label: t('nav.sessions'), actions, columns: [
       {name: t('address'), cell: (session) => identifier(session.jid)},
       {name: t('state'), cell: state},

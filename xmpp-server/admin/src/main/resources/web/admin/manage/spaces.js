@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {recentCalls} from './call-quality.js';
 import {liveCalls} from './calls.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
@@ -35,7 +35,7 @@ export function show(view) {
   const list = pagedList({
     signal, params: view.params,
     filters: [{name: 'search', label: t('spaces.search')}],
-    load: async ({filters, offset, limit}) => pageOf(await query('space list', {...filters, offset, limit}), 'spaces'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('space list', {...filters, offset, limit}), 'spaces'),
     table: {label: t('nav.spaces'), actions, columns: [
       {name: t('name'), cell: ({name, uri}) => el('div', {}, el('bdi', {}, name), uri && el('div', {class: 'detail'}, identifier(uri)))},
       {name: t('space.call-id'), cell: (space) => space.callId && identifier(space.callId)},
@@ -43,9 +43,9 @@ export function show(view) {
       {name: t('guests'), cell: (space) => yesOrNo(space.guests)},
       {name: t('space.owner'), cell: ({owner, ownerGroup}) => el('div', {}, owner && identifier(owner), ownerGroup && el('div', {}, el('bdi', {}, ownerGroup)))}]},
     empty: () => emptyState(t('spaces.none'), el('span', {}, t('spaces.none.why')))});
-  const bridges = loader({signal, pollMillis: 5000, load: async () => (await query('bridge status')).bridges.length > 0,
-    render: (connected) => [!connected && el('div', {class: 'notice care'},
-      el('h2', {class: 'sign'}, t('spaces.no-bridge')), el('p', {}, t('bridges.setup')), commandLine('trestle bridge init'))]});
+  const bridges = loader({signal, pollMillis: 5000, load: async (query) => (await query('bridge status')).bridges.length > 0,
+    render: (connected, isCurrent) => [!connected && isCurrent && el('div', {class: 'notice care'},
+      el('h2', {class: 'sign'}, t('spaces.no-bridge')), el('p', {}, t('spaces.no-bridge.todo')), commandLine('trestle bridge init'))]});
   bridges.element.classList.add('optional');
 
   /**

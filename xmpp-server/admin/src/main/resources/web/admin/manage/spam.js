@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {selectField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, time} from './ui/layout.js';
@@ -19,7 +19,7 @@ export function show(view) {
   const list = pagedList({
     signal: view.signal, params: view.params,
     filters: [{name: 'search', label: t('spam.search')}],
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp spam list', {...filters, offset, limit}), 'reports'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('xmpp spam list', {...filters, offset, limit}), 'reports'),
     table: {label: t('spam.reports'), actions, columns: [
       {name: t('spam.reported'), cell: (report) => identifier(report.reported)},
       {name: t('spam.reporter'), cell: (report) => identifier(report.reporter)},
@@ -28,7 +28,7 @@ export function show(view) {
       {name: t('spam.reporters'), number: true, cell: (report) => formatNumber(report.reporters)}]},
     empty: () => emptyState(t('spam.none'), el('span', {}, t('spam.none.why')))});
 
-  const strangers = loader({signal: view.signal, load: () => query('xmpp spam strangers'),
+  const strangers = loader({signal: view.signal, load: (query) => query('xmpp spam strangers'),
     render: ({allowed}) => [el('p', {}, t(`spam.strangers.${allowed}`)), el('p', {class: 'soft small'}, t('spam.strangers.who')),
       ...forAdmins(el('div', {}, button(t('spam.strangers.change'), () => changeAndRefresh(allowed))))]});
 

@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute} from '../api.js';
 import {ownAccountWarning} from '../own-account.js';
 import {formDialog} from './ui/dialogs.js';
 import {checkbox} from './ui/fields.js';
@@ -19,7 +19,7 @@ export function show(view) {
     location.replace('#/users');
     return;
   }
-  const overview = loader({signal: view.signal, load: () => query('xmpp user access', {jid}),
+  const overview = loader({signal: view.signal, load: (query) => query('xmpp user access', {jid}),
     render: ({disabled, grants}) => [
       el('p', {}, identifier(jid), ' ', disabled ? statusBadge('stop', t('user.disabled')) : statusBadge('well', t('user.enabled'))),
       grantTable(t('access'), grants)]});

@@ -2,7 +2,7 @@
 import {el, fill} from '../../shared/dom.js';
 import {commandLine, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
-import {execute, fileContent, query, readOnly} from '../api.js';
+import {ApiError, execute, fileContent, read, readOnly} from '../api.js';
 import {checkbox, fileField} from './ui/fields.js';
 import {button, card, errorNotice, identifier, showPage} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
@@ -49,7 +49,7 @@ export function show(view) {
       const dryRun = await execute(command, {...fields, 'dry-run': true});
       if (request === latest) fill(output, renderPreview(dryRun, view.signal, () => run(command, fields, dryRun)));
     } catch (error) {
-      if (request === latest) fill(output, errorNotice(t('import.unusable'), error, t('load.no-response')));
+      if (request === latest) fill(output, errorNotice(t(error instanceof ApiError && error.status === 400 ? 'import.unusable' : 'command-failed'), error, t('load.no-response')));
     }
   }
 
@@ -63,7 +63,13 @@ export function show(view) {
     const progress = el('progress', {'aria-label': t('import.running')});
     fill(output, card(t('import.running'), progress, el('p', {class: 'soft small'}, t('import.running.why'))));
     output.focus();
-    const stop = expected.updated ? () => {} : await trackProgress(progress, expected.added, view.signal);
+    const before = await countUsers().catch(() => null);
+    // The node would wait for a quorum, and refuse the import only after its timeout.
+    if (before?.lastKnown) {
+      form.disabled = false;
+      return fill(output, el('div', {class: 'notice stop', role: 'alert'}, el('p', {}, t('import.no-quorum'))), el('div', {class: 'actions'}, button(t('retry'), preview)));
+    }
+    const stop = expected.updated || !before ? () => {} : trackProgress(progress, before.data, expected.added, view.signal);
     try {
       /** @type {Report} */
       const report = await execute(command, fields, IMPORT_TIMEOUT_MILLIS);
@@ -82,17 +88,18 @@ export function show(view) {
   showPage(view, header, card('', form), output);
 }
 
+const countUsers = () => read(async (query) => Number((await query('xmpp user list', {limit: 1})).total));
+
 /**
  * Advances the progress bar as the number of users grows. Returns the function that stops it.
  * @param {HTMLProgressElement} progress
+ * @param {number} before the number of users before the import
  * @param {number} expected the number of new users
  * @param {AbortSignal} signal
  */
-async function trackProgress(progress, expected, signal) {
-  const count = () => query('xmpp user list', {limit: 1}).then((result) => Number(result.total), () => NaN);
-  const before = await count();
+function trackProgress(progress, before, expected, signal) {
   const timer = setInterval(async () => {
-    const done = signal.aborted ? NaN : ((await count()) - before) / expected;
+    const done = signal.aborted ? NaN : (await countUsers().then(({data}) => data, () => NaN) - before) / expected;
     if (done >= 0) progress.value = done;
   }, PROGRESS_MILLIS);
   return () => clearInterval(timer);

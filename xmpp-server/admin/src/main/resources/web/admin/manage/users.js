@@ -2,7 +2,7 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatNumber, formatTime, t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute, read} from '../api.js';
 import {ownAccountWarning} from '../own-account.js';
 import {createResetLink} from './links.js';
 import {confirmAndRun, formDialog, runNow} from './ui/dialogs.js';
@@ -21,12 +21,12 @@ export function show(view) {
       {name: 'only', label: t('users.filter'),
         options: [['', t('nav.users')], ['admin', t('users.admins')], ['disabled', t('users.disabled')], ['guest', t('guests')], ['all', t('users.all')]]}],
     // Every admission of a guest creates an account, so guests are listed only on request.
-    load: async ({filters, offset, limit}) => pageOf(await query('xmpp user list', {only: 'permanent', ...filters, offset, limit}), 'users'),
+    load: async ({filters, offset, limit}, query) => pageOf(await query('xmpp user list', {only: 'permanent', ...filters, offset, limit}), 'users'),
     table: {label: t('nav.users'), actions, columns: [
       {name: t('address'), cell: (user) => identifier(user.jid)},
       {name: t('role'), cell: role},
       {name: t('state'), cell: (user) => (user.disabled ? statusBadge('stop', t('user.disabled')) : statusBadge('well', t('user.enabled')))},
-      {name: t('nav.sessions'), cell: sessions},
+      {name: t('nav.sessions'), live: true, cell: sessions},
       {name: t('access'), cell: accessLink}]},
     empty: () => emptyState(t('users.none'), el('span', {}, t('users.none.why')))});
 
@@ -81,7 +81,7 @@ async function addUser() {
     parts: [address.element, password.element, admin.element],
     run: async () => {
       jid = address.input.value.trim();
-      if (!jid.includes('@')) jid += `@${(await query('xmpp')).domain ?? 'example.com'}`;
+      if (!jid.includes('@')) jid += `@${(await read((query) => query('xmpp'))).data.domain ?? 'example.com'}`;
       return execute('xmpp user add', {jid, password: password.input.value, admin: admin.input.checked});
     }});
   return added && jid;

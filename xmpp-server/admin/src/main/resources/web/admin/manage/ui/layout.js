@@ -1,5 +1,5 @@
 // The frame of a management page, and the small elements that all of these pages use.
-import {el, fill} from '../../../shared/dom.js';
+import {el, fill, fillIfChanged} from '../../../shared/dom.js';
 import {english, qualifyCommands} from '../../../shared/components.js';
 import {formatTime, t} from '../../../shared/i18n.js';
 import {explain, readOnly} from '../../api.js';
@@ -25,7 +25,20 @@ export function showPage({page}, {title, lead, actions = []}, ...sections) {
     el('header', {class: 'page-header'},
       el('div', {}, el('h1', {tabindex: '-1'}, title), el('p', {class: 'soft'}, lead)),
       el('div', {class: 'actions'}, ...actions, readOnly && el('span', {class: 'badge rest'}, t('read-only')))),
-    ...sections));
+    caveat(), ...sections));
+}
+
+/** Creates the notice of a page or a dialog that CSS shows for as long as any of its sections has the class `last-known`. */
+export const caveat = () => el('div', {class: 'notice care caveat'});
+
+/**
+ * Fills the notice of the page or dialog that contains a section.
+ * @param {HTMLElement} section
+ * @param {string} warning the node's warning, which has the age of the data
+ */
+export function showCaveat(section, warning) {
+  const notice = section.closest('.manage')?.querySelector('.caveat');
+  if (notice) fillIfChanged(notice, warning, () => [el('h2', {class: 'sign'}, t('last-known')), el('p', {}, t('last-known.why')), el('p', {class: 'small'}, english(warning))]);
 }
 
 /**

@@ -2,13 +2,14 @@
 import {el} from '../../../shared/dom.js';
 import {emptyState} from '../../../shared/components.js';
 import {formatNumber, t} from '../../../shared/i18n.js';
-import {withNotesOf} from '../../api.js';
+import {unknownBadge} from '../../unknown.js';
 import {button} from './layout.js';
 import {loader} from './loader.js';
 import {recordTable} from './table.js';
 
 /**
  * @typedef {import('./layout.js').Part} Part
+ * @typedef {import('../../api.js').Query} Query
  * @typedef {{name: string, label: string, options?: [string, string][], sorts?: boolean}} Filter
  *     a search field, or a choice of values with their labels; `sorts` if it changes only the order
  * @typedef {{filters: Record<string, string>, offset: number, limit: number, after?: string}} PageRequest empty filters are omitted
@@ -29,7 +30,7 @@ let lists = 0;
  * @param {string} field the field that holds the rows
  * @returns {Page<any>}
  */
-export const pageOf = (result, field) => withNotesOf(result, {rows: result[field], offset: result.offset, total: result.total, next: result.next});
+export const pageOf = (result, field) => ({rows: result[field], offset: result.offset, total: result.total, next: result.next});
 
 /**
  * Builds a page from rows that are all in the browser.
@@ -46,14 +47,15 @@ export const slice = (rows, {offset, limit}) => ({rows: rows.slice(offset, offse
  * @param {AbortSignal} options.signal
  * @param {URLSearchParams} [options.params] if given, the filters and the offset are kept in the URL
  * @param {Filter[]} [options.filters]
- * @param {(request: PageRequest) => Page<T> | Promise<Page<T>>} options.load
+ * @param {(request: PageRequest, query: Query) => Page<T> | Promise<Page<T>>} options.load
+ * @param {boolean} [options.live] as for a loader
  * @param {boolean} [options.byCursor] whether pages are requested by `after` instead of `offset`
  * @param {import('./table.js').TableDefinition<T>} options.table
  * @param {() => Part} options.empty
  * @param {number} [options.limit]
  * @param {number} [options.pollMillis]
  */
-export function pagedList({signal, params, filters = [], load, byCursor, table, empty, limit = PAGE_ROWS, pollMillis}) {
+export function pagedList({signal, params, filters = [], load, live, byCursor, table, empty, limit = PAGE_ROWS, pollMillis}) {
   const id = `list${++lists}`;
   let offset = !byCursor && /^\d{1,9}$/.test(params?.get('offset') ?? '') ? Number(params?.get('offset')) : 0;
   /** @type {string[]} The `after` of each page up to the current one. */
@@ -63,7 +65,7 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
   const controls = filters.map(control);
   const announcement = el('p', {class: 'unseen', role: 'status'});
   const values = () => Object.fromEntries(controls.map((each) => [each.name, each.value.trim()]).filter(([, value]) => value));
-  const {element, refresh} = loader({signal, load: fetchPage, render, pollMillis});
+  const {element, refresh} = loader({signal, load: fetchPage, render, live, pollMillis});
 
   /** @param {Filter} filter */
   function control({name, label, options}) {
@@ -99,25 +101,31 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
     return refresh();
   }
 
-  async function fetchPage() {
+  /** @param {Query} query */
+  async function fetchPage(query) {
     const request = {filters: values(), offset, limit, after: cursors.at(-1)};
-    let page = await load(request);
+    let page = await load(request, query);
     // The last rows may have been deleted since the user opened this page.
-    if (!page.rows.length && page.total) page = await load({...request, offset: byCursor ? 0 : lastOffset(page), after: undefined});
-    return withNotesOf(page, {...page, filtered: filters.some(({name, sorts}) => !sorts && name in request.filters)});
+    if (!page.rows.length && page.total) page = await load({...request, offset: byCursor ? 0 : lastOffset(page), after: undefined}, query);
+    return {...page, filtered: filters.some(({name, sorts}) => !sorts && name in request.filters)};
   }
 
   /** @param {Page<T>} page */
   const lastOffset = ({total}) => Math.floor((total - 1) / limit) * limit;
 
-  /** @param {Page<T> & {filtered: boolean}} page */
-  function render(page) {
+  /**
+   * @param {Page<T> & {filtered: boolean}} page
+   * @param {boolean} isCurrent
+   */
+  function render(page, isCurrent) {
     const range = t('page.range', {from: formatNumber(page.offset + 1), to: formatNumber(page.offset + page.rows.length), total: formatNumber(page.total)});
-    const summary = page.rows.length ? range : page.filtered ? t('no-match') : '';
+    const summary = page.rows.length ? range : page.filtered && isCurrent ? t('no-match') : '';
     if (announcement.textContent !== summary) announcement.textContent = summary;
     announcement.className = controls.length && page.rows.length ? 'small soft' : 'unseen';
+    // The other nodes may have rows by now, so the advice for an empty list could be needless.
+    if (!page.rows.length && !isCurrent) return [el('p', {}, unknownBadge())];
     if (!page.rows.length) return [page.filtered ? emptyState(summary, button(t('clear-filters'), clear, 'little')) : empty()];
-    return [recordTable(table, page.rows), page.total > page.rows.length && pager(page, range)];
+    return [recordTable(table, page.rows, isCurrent), page.total > page.rows.length && pager(page, range)];
   }
 
   function clear() {

@@ -1,12 +1,14 @@
 // A table of records with actions for each. On a narrow screen, CSS shows each row as a block of labelled values.
 import {el} from '../../../shared/dom.js';
 import {t} from '../../../shared/i18n.js';
+import {unknownBadge} from '../../unknown.js';
 
 /** @typedef {import('./layout.js').Part} Part */
 
 /**
  * @template T
- * @typedef {{name: string, cell: (row: T) => Part, number?: boolean}} Column the first column identifies the row
+ * @typedef {{name: string, cell: (row: T) => Part, number?: boolean, live?: boolean}} Column the first column identifies the row;
+ *     a `live` one describes connections, which are unknown without a quorum
  */
 
 /**
@@ -22,18 +24,21 @@ import {t} from '../../../shared/i18n.js';
  * @template T
  * @param {TableDefinition<T>} definition
  * @param {T[]} rows
+ * @param {boolean} [isCurrent]
  */
-export function recordTable({label, columns, actions}, rows) {
+export function recordTable({label, columns, actions}, rows, isCurrent = true) {
   const buttons = rows.map((row) => actions?.(row).filter(Boolean) ?? []);
   const hasActions = buttons.some((each) => each.length);
   const [first, ...others] = columns;
+  /** @type {(column: Column<T>, row: T) => Part} */
+  const cell = (column, row) => (isCurrent || !column.live ? column.cell(row) : column === columns.find(({live}) => live) && unknownBadge());
   return el('table', {class: 'table records', role: 'table', 'aria-label': label},
     el('thead', {role: 'rowgroup'}, el('tr', {role: 'row'},
       ...columns.map((column) => el('th', {scope: 'col', role: 'columnheader', class: column.number && 'num'}, column.name)),
       hasActions && el('th', {scope: 'col', role: 'columnheader'}, el('span', {class: 'unseen'}, t('actions'))))),
     el('tbody', {role: 'rowgroup'}, ...rows.map((row, i) => el('tr', {role: 'row'},
       el('th', {scope: 'row', role: 'rowheader'}, first.cell(row)),
-      ...others.map((column) => el('td', {role: 'cell', class: column.number && 'num', 'data-label': column.name}, column.cell(row))),
+      ...others.map((column) => el('td', {role: 'cell', class: column.number && 'num', 'data-label': column.name}, cell(column, row))),
       hasActions && el('td', {role: 'cell', class: 'row-actions'}, ...buttons[i])))));
 }
 

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.FiveTuple;
@@ -49,7 +49,7 @@ public final class ExternalTrafficTracker implements RelayEventListener {
     private final LongSupplier nanos;
     private final Map<Key, Entry> latest = new ConcurrentHashMap<>();
     private final AtomicReferenceArray<@Nullable Challenge> challenges = new AtomicReferenceArray<>(REQUEST_SLOTS);
-    private volatile Supplier<Set<InetAddress>> clusterAddresses = Set::of;
+    private volatile Predicate<InetAddress> isOwn = address -> false;
     private volatile String relayAddress = "";
 
     private record Key(ExternalTrafficObservation.Kind kind, int port) {}
@@ -65,15 +65,15 @@ public final class ExternalTrafficTracker implements RelayEventListener {
     }
 
     /**
-     * Sets the supplier of the cluster's own public addresses. Traffic from these addresses does not count as outside
-     * traffic, because the nodes probe each other from them. The supplier must not block.
+     * Sets the test for the addresses of the cluster and of this host. Traffic from them does not count as outside traffic,
+     * even if they are public, because it has passed no firewall. The test must not block.
      */
-    public void exclude(Supplier<Set<InetAddress>> addresses) {
-        clusterAddresses = addresses;
+    public void exclude(Predicate<InetAddress> isOwn) {
+        this.isOwn = isOwn;
     }
 
     public boolean isOutside(InetAddress address) {
-        return !config.inside().contains(address) && !clusterAddresses.get().contains(address);
+        return !config.inside().contains(address) && !isOwn.test(address);
     }
 
     /** Records a TCP connection to one of this node's listening ports. */

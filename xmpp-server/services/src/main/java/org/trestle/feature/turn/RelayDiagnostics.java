@@ -35,15 +35,21 @@ final class RelayDiagnostics {
                 .filter(known -> known.alive() && known.relay().accepting())
                 .toList();
         TurnAdminOperations.RelayStatus here = turn.status();
+        if (turn.enabled() && !here.running() && turn.awaitsCluster()) {
+            return List.of(notReady(here.message()));
+        }
         if (turn.enabled() && !here.running()) {
             return List.of(new DiagnosticFinding(
                     Layer.SERVICE,
                     alive.isEmpty() && !hasEdges ? MEDIA : Set.of(),
                     here.message(),
-                    turn.awaitsCluster() ? "it starts when this node has a quorum" : "then type \"turn restart\""));
+                    "then type \"turn restart\""));
         }
         if (alive.isEmpty() && hasEdges) {
             return List.of();
+        }
+        if (turn.enabled() && turn.relays().stream().noneMatch(KnownRelay::alive)) {
+            return List.of(notReady("the relay of this node runs, but is not offered to clients yet"));
         }
         if (alive.isEmpty()) {
             return List.of(new DiagnosticFinding(
@@ -63,6 +69,12 @@ final class RelayDiagnostics {
         }
         return List.of(
                 DiagnosticFinding.verified(Layer.NETWORK, Set.of(), "the relays forward packets inside the site"));
+    }
+
+    /** A relay that is starting needs no remedy. */
+    private static DiagnosticFinding notReady(String description) {
+        return DiagnosticFinding.notVerified(
+                Layer.SERVICE, MEDIA, description, "run \"xmpp doctor\" again in a moment");
     }
 
     private static DiagnosticFinding broken(ProbeReport probed, KnownRelay other) {

@@ -421,6 +421,9 @@ public final class TurnService implements TurnAdminOperations {
         if (!relay.enabled()) {
             return "TURN server not running (disabled; \"turn enable\" starts it)";
         }
+        if (awaitsCluster()) {
+            return "TURN server starting: it waits until this node has a quorum";
+        }
         String reason = relay.failure();
         return "TURN server not running" + (reason == null ? "; \"turn enable\" starts it" : ": " + reason);
     }

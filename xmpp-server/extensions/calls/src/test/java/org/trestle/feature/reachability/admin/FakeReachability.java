@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.trestle.base.address.TransportAddress;
@@ -60,7 +59,7 @@ public final class FakeReachability {
 
     public FakeReachability(Cluster cluster, NodeConfig node, Supplier<List<String>> domains) {
         self = cluster.self();
-        traffic.exclude(() -> Set.of(address(relayHost)));
+        traffic.exclude(client -> client.equals(address(relayHost)));
         store = new ReachabilityReportStore(new ReachabilityReportStore.Dependencies(
                 cluster,
                 node,
