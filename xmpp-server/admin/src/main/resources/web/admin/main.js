@@ -1,15 +1,18 @@
 // The entry point of the administration page: login and routing by URL fragment.
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {showLogin} from './login.js';
-import {brand, toast} from '../shared/components.js';
+import {brand} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
 import {logOut, onLogoutElsewhere} from '../shared/logout.js';
 import {currentUser, query} from './api.js';
+import {consoleLinks, otherNodes} from './other-consoles.js';
 
 const top = byId('top');
 const page = byId('page');
 /** Aborts the current view. */
 let view = new AbortController();
+/** The other nodes, on which this browser may be logged in too. @type {import('./api-types.js').Peer[]} */
+let others = [];
 
 /** The pages by group. Each name is a path, and a text after the prefix `nav.`. */
 const TAB_GROUPS = Object.entries({
@@ -49,8 +52,10 @@ function renderHeader() {
       ...navigation()));
   top.hidden = false;
   // Several pages act on "this node", so the header names it. If the queries fail, it keeps the host name.
-  Promise.all([query('xmpp cluster status'), query('xmpp')]).then(([{peers, self}, {domain}]) =>
-    showLocation(peers.find((/** @type {import('./api-types.js').Peer} */ peer) => peer.id === self)?.name ?? self, domain), () => {});
+  query('xmpp cluster status').then(async (/** @type {import('./api-types.js').Status} */ status) => {
+    others = otherNodes(status);
+    showLocation(status.peers.find((peer) => peer.id === status.self)?.name ?? status.self, (await query('xmpp')).domain);
+  }).catch(() => {});
 }
 
 /** Creates the links to the pages, and the button behind which a narrow screen hides them. */
@@ -77,10 +82,17 @@ function showLocation(node, domain) {
 /** Loads the default view, which is prefetched while the user logs in. */
 const dashboard = () => import('./dashboard/dashboard.js');
 
+/** A page cannot reach the cookies of another address, so only the cluster can end this browser's logins on the other nodes. */
 async function endSession() {
-  const confirmation = logOut('/api/logout');
+  const confirmation = logOut('/api/logout'), notice = el('div', {role: 'status'});
+  /** @param {'pending' | 'confirmed' | 'unconfirmed'} state */
+  const report = (state) => fill(notice, (state === 'unconfirmed' || others.length > 0) && el('div', {class: `notice ${state === 'confirmed' ? 'rest' : 'care'}`},
+    el('h2', {class: 'sign'}, t('logout.done', {host: location.host})), state === 'unconfirmed' && el('p', {class: 'small'}, t('logout.unconfirmed')),
+    ...(others.length ? [el('p', {class: 'small'}, t(state === 'confirmed' ? 'logout.others.ended' : 'logout.others.open')), consoleLinks(others)] : [])));
   requireLogin();
-  if (!await confirmation) toast(t('logout.unconfirmed'));
+  page.querySelector('h1')?.after(notice);
+  report('pending');
+  report(await confirmation ? 'confirmed' : 'unconfirmed');
 }
 
 /** @param {string} [ended] why a session has just ended */

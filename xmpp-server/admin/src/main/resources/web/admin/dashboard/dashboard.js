@@ -6,11 +6,12 @@ import {el, fill, fillIfChanged} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {ApiError, explain, query, read} from '../api.js';
+import {consoleLinks, otherNodes} from '../other-consoles.js';
 import {renderSteps, setupSteps} from './setup-steps.js';
 import {sitesCard} from './sites.js';
 import {electionTimes, summary, timeline} from './timeline.js';
 import {drawCluster} from './cluster-diagram.js';
-import {facts, computeVerdict, consoleOf, lostPeers, ownName, isServing} from './verdict.js';
+import {facts, computeVerdict, lostPeers, ownName, isServing} from './verdict.js';
 
 /**
  * @typedef {import('../api-types.js').DashboardData} DashboardData
@@ -266,11 +267,7 @@ const problemNotice = (problem) => {
  * @param {DashboardData} data
  */
 const otherNodeLinks = ({status}) => el('div', {class: 'notice rest'},
-  el('h2', {class: 'sign'}, t('unresponsive.others')),
-  el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self && !peer.witness).map((peer) => {
-    const address = consoleOf(peer);
-    return el('li', {}, el('a', {href: address}, peer.name), ' ', el('bdi', {class: 'mono soft'}, address));
-  })));
+  el('h2', {class: 'sign'}, t('unresponsive.others')), consoleLinks(otherNodes(status)));
 
 /**
  * Puts the members of a site next to each other, and those without a site last.

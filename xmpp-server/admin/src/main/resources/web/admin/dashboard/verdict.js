@@ -48,12 +48,6 @@ const host = (address) => address.replace(/:\d+$/, '');
 /** @param {string} address */
 const port = (address) => address.slice(address.lastIndexOf(':') + 1);
 
-/**
- * Returns the URL of a node's console, which is assumed to have the same port as this one.
- * @param {Peer} peer
- */
-export const consoleOf = (peer) => `https://${host(peer.client)}${location.port && `:${location.port}`}/`;
-
 /** @param {DashboardData} seen */
 export const lostPeers = ({status}) => status.peers.filter((peer) => !peer.up && peer.id !== status.self);
 

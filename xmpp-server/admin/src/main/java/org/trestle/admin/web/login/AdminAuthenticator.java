@@ -184,7 +184,8 @@ public final class AdminAuthenticator {
             }
             journal.admitted(request.client(), caller.name(), request.secure());
             SessionBinding binding = new SessionBinding(BrowserKey.digest(request), callers.roleVersion(caller.name()));
-            return sessions.begin(caller.name(), callers.passwordVersion(caller.name()), binding)
+            return sessions.begin(
+                            caller.name(), callers.passwordVersion(caller.name()), binding, SessionOrigin.of(request))
                     .thenApply(newSession -> JsonResponses.of(HttpResponseStatus.OK, json -> {
                                 writeCaller(caller, json);
                                 if (!newSession.replicated()) {
@@ -216,7 +217,7 @@ public final class AdminAuthenticator {
         }
         return CsrfGuard.isCrossSite(request, true)
                 ? HttpRoute.now(crossSiteError())
-                : sessions.end(token)
+                : sessions.endInBrowser(token)
                         .handle((done, failed) -> failed == null ? loggedOut(request) : logoutNotCommitted(request));
     }
 

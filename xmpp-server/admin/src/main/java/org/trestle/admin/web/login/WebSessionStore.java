@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.crypto.Digests;
 import org.trestle.base.io.UnreadableDataException;
@@ -58,7 +59,7 @@ final class WebSessionStore {
      * @param jid the account, as a bare JID or an operator name
      * @param password a value that changes whenever the account's password changes
      */
-    record Session(String jid, String password, Instant end) {}
+    record Session(String jid, String password, Instant end, SessionOrigin origin) {}
 
     private record StoredSession(String key, Session session) {}
 
@@ -77,8 +78,8 @@ final class WebSessionStore {
         this.clock = clock;
     }
 
-    CompletionStage<NewSession> begin(String jid, String password, SessionBinding binding) {
-        Session session = new Session(jid, password, clock.instant().plus(LIFETIME));
+    CompletionStage<NewSession> begin(String jid, String password, SessionBinding binding, SessionOrigin origin) {
+        Session session = new Session(jid, password, clock.instant().plus(LIFETIME), origin);
         if (!serving.getAsBoolean()) {
             return CompletableFuture.completedFuture(beginLocally(session, binding));
         }
@@ -158,10 +159,40 @@ final class WebSessionStore {
         synchronized (localSessions) {
             localSessions.remove(key);
         }
-        return tables.get(TABLE, key) == null
-                ? CompletableFuture.completedFuture(null)
-                : tables.commit(Change.of().delete(TABLE, key).build())
-                        .thenCompose(done -> tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS));
+        return delete(tables.get(TABLE, key) == null ? List.of() : List.of(key));
+    }
+
+    /** Like {@link #end(String)}, but also ends the sessions that the same browser may have at other addresses. */
+    CompletionStage<Void> endInBrowser(String token) {
+        Session session = find(token);
+        if (session == null) {
+            return end(token);
+        }
+        String key = key(token);
+        Predicate<Session> isTwin =
+                other -> other.jid().equals(session.jid()) && session.origin().mayShareBrowserWith(other.origin());
+        synchronized (localSessions) {
+            localSessions.remove(key);
+            localSessions.values().removeIf(isTwin);
+        }
+        List<String> ended = new ArrayList<>();
+        for (Row row : tables.rows(TABLE)) {
+            Session other = decode(row);
+            if (row.key().equals(key) || (other != null && isTwin.test(other))) {
+                ended.add(row.key());
+            }
+        }
+        return delete(ended);
+    }
+
+    private CompletionStage<Void> delete(List<String> ended) {
+        if (ended.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Change.Builder change = Change.of();
+        ended.forEach(each -> change.delete(TABLE, each));
+        return tables.commit(change.build())
+                .thenCompose(done -> tables.awaitAppliedEverywhere(Tables.ALL_SLOW_MEMBERS));
     }
 
     private boolean isExpired(Session session) {
@@ -175,6 +206,9 @@ final class WebSessionStore {
             out.writeUTF(session.jid());
             out.writeUTF(session.password());
             out.writeLong(session.end().toEpochMilli());
+            // Earlier releases ignore what follows.
+            out.writeUTF(session.origin().host());
+            out.writeUTF(session.origin().browser());
         });
     }
 
@@ -182,7 +216,14 @@ final class WebSessionStore {
     private static @Nullable Session decode(Row row) {
         try {
             return FORMAT.read(
-                    row.value(), in -> new Session(in.readUTF(), in.readUTF(), Instant.ofEpochMilli(in.readLong())));
+                    row.value(),
+                    in -> new Session(
+                            in.readUTF(),
+                            in.readUTF(),
+                            Instant.ofEpochMilli(in.readLong()),
+                            in.available() == 0
+                                    ? SessionOrigin.UNKNOWN
+                                    : new SessionOrigin(in.readUTF(), in.readUTF())));
         } catch (UnreadableDataException damaged) {
             return null;
         }

@@ -14,7 +14,7 @@
  *     {@code {"success":true,"user":"admin@example.com","role":"admin"}} and an HttpOnly cookie. The session ends after
  *     12 hours, on {@code POST /api/logout}, when the {@link org.trestle.admin.web.login.BrowserKey} is replaced, when the
  *     password or the role changes, or when the account is deleted or disabled.
- *     It is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
+ *     A logout also ends the account's sessions that the same browser may have at other addresses. A session is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
  * <li>{@code GET /api/login} returns the same object to a caller who is logged in, and 401 otherwise.
  * <li>Every request from a page has the header {@code X-Trestle: 1}. A modifying request without this header or a
  *     same-origin {@code Origin} header is rejected as possible CSRF. The header also suppresses the browser's password

@@ -8,10 +8,14 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.base.crypto.Digests;
+import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.LocalTables;
 
 /** Uses two nodes that share their tables. */
 final class WebSessionStoreTest {
+    private static final SessionOrigin ORIGIN = new SessionOrigin("node1", "firefox");
     private static final String ADMIN = "admin@example.com";
 
     private final LocalTables tables = new LocalTables();
@@ -21,8 +25,12 @@ final class WebSessionStoreTest {
     private final WebSessionStore two = new WebSessionStore(tables, () -> serving, () -> now);
 
     private String begin(String jid) throws Exception {
+        return begin(jid, ORIGIN);
+    }
+
+    private String begin(String jid, SessionOrigin origin) throws Exception {
         now = now.plusMillis(1);
-        return one.begin(jid, "1", SessionBinding.NONE)
+        return one.begin(jid, "1", SessionBinding.NONE, origin)
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS)
                 .token();
@@ -31,11 +39,48 @@ final class WebSessionStoreTest {
     @Test
     void sessionIsValidAndEndsOnAllNodes() throws Exception {
         String token = begin(ADMIN);
-        assertEquals(new WebSessionStore.Session(ADMIN, "1", now.plus(WebSessionStore.LIFETIME)), two.find(token));
+        assertEquals(
+                new WebSessionStore.Session(ADMIN, "1", now.plus(WebSessionStore.LIFETIME), ORIGIN), two.find(token));
         assertNull(tables.get(WebSessionStore.TABLE, token), "the replicated state does not reveal the token");
         two.end(token).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertNull(one.find(token));
         assertNull(two.find(token));
+    }
+
+    @Test
+    void logoutEndsTheSameBrowsersSessionsAtOtherAddresses() throws Exception {
+        String token = begin(ADMIN);
+        String sameBrowser = begin(ADMIN, new SessionOrigin("node2", "firefox"));
+        String otherBrowser = begin(ADMIN, new SessionOrigin("node2", "chromium"));
+        String otherComputer = begin(ADMIN);
+        String otherAccount = begin("other@example.com", new SessionOrigin("node2", "firefox"));
+
+        two.endInBrowser(token).toCompletableFuture().get(60, TimeUnit.SECONDS);
+
+        assertNull(one.find(token));
+        assertNull(one.find(sameBrowser));
+        assertNotNull(one.find(otherBrowser));
+        assertNotNull(one.find(otherComputer));
+        assertNotNull(one.find(otherAccount));
+    }
+
+    @Test
+    void sessionWithoutAnOriginIsValidAndEndsWithAnyLogoutOfItsAccount() throws Exception {
+        byte[] row = new VersionedEncoding(1).write(out -> {
+            out.writeUTF(ADMIN);
+            out.writeUTF("1");
+            out.writeLong(now.plusSeconds(60).toEpochMilli());
+        });
+        tables.commit(Change.of()
+                        .put(WebSessionStore.TABLE, Digests.sha256Hex("earlier"), row)
+                        .build())
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
+        assertNotNull(one.find("earlier"));
+
+        one.endInBrowser(begin(ADMIN)).toCompletableFuture().get(60, TimeUnit.SECONDS);
+
+        assertNull(one.find("earlier"));
     }
 
     @Test
