@@ -2,7 +2,7 @@
 import {pageHeader} from './branding.js';
 import {deviceSelectors, deviceButton, flipButton, Picture, problemOf} from './controls.js';
 import {meterMicrophone} from './level-meter.js';
-import {addressOf, currentLogin, signOut} from './sign-in.js';
+import {addressOf, currentLogin, signOut, watchSignIn} from './sign-in.js';
 import {prefer, typedCallId} from './storage.js';
 import {toast} from '../shared/components.js';
 import {el, fill, fillIfChanged} from '../shared/dom.js';
@@ -18,6 +18,9 @@ import {ssoUrl} from '../shared/sso.js';
 /** The characters that the call bridge refuses in a name. */
 const NOT_IN_NAME = /[<>\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069\ufffe\uffff]/u;
 
+/** Ends the listeners of the form that is shown, also when another one replaces it. */
+let lifetime = new AbortController();
+
 /**
  * @param {HTMLElement} page
  * @param {import('./local-media.js').LocalMedia} own
@@ -28,7 +31,8 @@ const NOT_IN_NAME = /[<>\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069\ufffe
  */
 export function showJoinForm(page, own, policy, typed, {meeting, sso, hasLeft}, go) {
   document.title = `${meeting || t('join')} · Trestle`;
-  const end = new AbortController(), {signal} = end;
+  lifetime.abort();
+  const end = lifetime = new AbortController(), {signal} = end;
   const id = el('input', {id: 'id', class: 'id', required: true, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false',
     value: typed.id, 'aria-describedby': 'id-hint'});
   id.addEventListener('input', () => typedCallId.set(id.value));
@@ -91,6 +95,7 @@ export function showJoinForm(page, own, policy, typed, {meeting, sso, hasLeft}, 
     fill(switchMode, t(signIn ? 'join.as-guest' : 'join.sign-in'));
   };
   showFields();
+  watchSignIn(sso, showFields, signal);
 
   const title = el('h1', {tabindex: '-1'}, hasLeft ? t('join.left.own') : meeting ? el('bdi', {}, meeting) : t('join'));
   fill(page, pageHeader(policy),

@@ -31,8 +31,11 @@ const ENDINGS = ['removed', 'refused', 'revoked', 'replaced', 'ended'];
 /** The causes that are corrected in the form, or after which a retry would be wrong. */
 const NO_RETRY = ['call', 'link', 'sign-in', 'signed-out', 'name', 'browser', ...ENDINGS];
 
+/** The call bridge keeps the seat of a page that has gone for this long. */
+const SEAT_MILLIS = 180_000;
+
 const own = new LocalMedia(loadIntent());
-const isReload = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'))[0]?.type === 'reload';
+const isReload = wasReloaded();
 if (!isReload) typedCallId.set('');
 /** Mail programs sometimes include the punctuation that follows a link. @type {JoinFormValues} */
 let formValues = {id: typedCallId.get() || trimPunctuation(callIdOf(location.pathname)), secret: trimPunctuation(query.get('secret') ?? ''),
@@ -45,6 +48,13 @@ let endUsersCall = null;
 
 /** Loads the call modules, which are prefetched while the guest types. */
 const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js'), import('./tab-sound.js')]);
+
+/** Chromium reports a reload from its error page as a navigation. Unlike a link that the user follows, that adds nothing to the history. */
+function wasReloaded() {
+  const type = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'))[0]?.type, {path, left} = stay.get() ?? {};
+  return type === 'reload'
+    || (type === 'navigate' && path === location.pathname && left?.historyLength === history.length && Date.now() - left.at < SEAT_MILLIS);
+}
 
 /** @param {string} path */
 function callIdOf(path) {
@@ -88,12 +98,14 @@ function showForm(leftCall) {
 /**
  * Stores what a reloaded page needs to return to the call.
  * @param {import('./call.js').Call} current
+ * @param {import('./storage.js').Stay['left']} [left]
  */
-function saveStay({client, name, receipt, hand, chat}) {
+function saveStay({client, name, receipt, hand, chat}, left) {
   if (!receipt) return;
-  stay.set({path: location.pathname, name, user: client.user, password: formValues.signIn ? '' : client.password, others: client.hosts.slice(1), receipt, hand});
+  const {id, passcode, signIn} = formValues;
+  stay.set({path: location.pathname, id, passcode, name, user: client.user, password: signIn ? '' : client.password, others: client.hosts.slice(1), receipt, hand, left});
   chatHistory.set([...chat.messages.values()]);
-  if (formValues.signIn) keepSignIn();
+  if (signIn) keepSignIn();
 }
 
 function forgetStay() {
@@ -210,7 +222,7 @@ function showFailure(cause, number, again) {
 own.addEventListener('change', () => saveIntent(own, Boolean(call)));
 // Leave explicitly, so that the other participants notice immediately.
 addEventListener('pagehide', () => {
-  if (call) saveStay(call);
+  if (call) saveStay(call, {at: Date.now(), historyLength: history.length});
   call?.leave(false);
   own.setPhase('idle');
 });
@@ -235,7 +247,7 @@ showBackground(policy);
 if (typeof RTCPeerConnection === 'undefined' || !isSecureContext) {
   showFailure('browser', '', () => undefined);
 } else if (interrupted) {
-  Object.assign(formValues, {name: interrupted.name}, !interrupted.password && {signIn: true, user: interrupted.user});
+  Object.assign(formValues, {id: interrupted.id ?? formValues.id, passcode: interrupted.passcode ?? '', name: interrupted.name}, !interrupted.password && {signIn: true, user: interrupted.user});
   join(interrupted);
 } else {
   forgetStay();

@@ -2,14 +2,23 @@
 // browser, and single sign-on leaves a cookie. The password is never stored.
 import {account, prefer, preferences} from './storage.js';
 import {logOut, onLogoutElsewhere} from '../shared/logout.js';
+import {loadSsoSession} from '../shared/sso.js';
 
 /** A sign-in with a password ends when no page has used it for this long, because the computer may be shared. */
 const IDLE_LIMIT_MILLIS = 12 * 3_600_000;
+/** Each check is a login, so a page that stays in front repeats it rarely. */
+const CHECK_MILLIS = 60_000;
 
 /**
  * @typedef {import('./authentication.js').LoginToken} LoginToken
  * @typedef {{user: string, password: string, token?: LoginToken}} Login
  */
+
+/**
+ * Has the server invalidate a token that the browser drops. If that fails, the token stays among the user's devices until it expires.
+ * @param {{user: string, secret: string}} stored
+ */
+const revoke = (stored) => import('./authentication.js').then(({revokeToken}) => revokeToken(stored)).catch(() => false);
 
 /**
  * Returns a token that all tabs share through the storage, because the server replaces a token from time to time.
@@ -30,7 +39,9 @@ function sharedToken(user, known) {
       return stored?.user === user ? stored.secret : stored ? known : '';
     },
     set secret(secret) {
-      if (!secret || (isShared && !account.get())) return;
+      const stored = account.get();
+      if (!secret || (isShared && stored?.user !== user)) return;
+      if (stored && stored.user !== user) revoke(stored);
       known = secret;
       account.set({user, secret, usedAt: Date.now()});
       isShared = Boolean(account.get());
@@ -61,7 +72,10 @@ export const passwordLogin = (user, password) => ({user, password, token: shared
 export function currentLogin(sso) {
   const stored = account.get();
   if (stored && Date.now() - stored.usedAt < IDLE_LIMIT_MILLIS) return {user: stored.user, password: '', token: sharedToken(stored.user, stored.secret)};
-  if (stored) account.set(null);
+  if (stored) {
+    account.set(null);
+    revoke(stored);
+  }
   return sso.user && sso.password ? {user: sso.user, password: sso.password} : null;
 }
 
@@ -75,7 +89,28 @@ export function keepSignIn() {
 export async function verifySignIn() {
   const {user = '', token} = currentLogin({enabled: false}) ?? {};
   // If the server cannot be asked, the page's next login shows the result.
-  if (token && !await import('./authentication.js').then(({tryToken}) => tryToken(user, token)).catch(() => true)) account.set(null);
+  if (token && !await import('./authentication.js').then(({tryToken}) => tryToken(user, token)).catch(() => true) && account.get()?.user === user) account.set(null);
+}
+
+/**
+ * Checks the sign-in whenever the user returns to the page, and from time to time, for a page that has no session that the server could end.
+ * @param {import('../shared/sso.js').SsoSession} sso is updated
+ * @param {() => void} listener called after each check
+ * @param {AbortSignal} signal
+ */
+export function watchSignIn(sso, listener, signal) {
+  let isChecking = false;
+  async function check() {
+    if (isChecking || document.hidden) return;
+    isChecking = true;
+    const [now] = await Promise.all([sso.user ? loadSsoSession() : null, verifySignIn()]);
+    if (now?.enabled && !now.user) sso.user = sso.password = undefined;
+    isChecking = false;
+    if (!signal.aborted) listener();
+  }
+  const timer = setInterval(check, CHECK_MILLIS);
+  for (const type of ['focus', 'visibilitychange']) addEventListener(type, check, {signal});
+  signal.addEventListener('abort', () => clearInterval(timer));
 }
 
 /**

@@ -12,12 +12,15 @@
 /**
  * @typedef {object} Stay what a reloaded page needs to return to its call
  * @property {string} path the path of the page
+ * @property {string} [id] the call ID
+ * @property {string} [passcode] as it was typed, for joining again
  * @property {string} name
  * @property {string} user
  * @property {string} password a guest's temporary password; the password of a user is never stored
  * @property {string[]} others the other servers
  * @property {string} receipt
  * @property {boolean} hand
+ * @property {{at: number, historyLength: number}} [left] when the page was unloaded, and the length of the tab's history then
  */
 
 /**
