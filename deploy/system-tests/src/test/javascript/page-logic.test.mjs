@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import ICAL from "ical.js";
 import { valueTicks } from "../../../../../xmpp-server/admin/src/main/resources/web/admin/dashboard/axes.js";
+import { browserName, UNKNOWN_BROWSER } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/browser-name.js";
 import { calendarFile } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/calendar.js";
 import { splitLinks } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/links.js";
 import { assess, QualityRating } from "../../../../../xmpp-server/admin/src/main/resources/web/guest/quality.js";
@@ -125,4 +126,12 @@ test("a participant keeps relays of both IP versions", () => {
   });
   assert.deepEqual(selectIceServers(/** @type {any} */ ({ getElementsByTagNameNS: () => services })).map(({ urls }) => urls),
     ["turn:[2001:db8::1]:3478?transport=tcp", "turn:192.0.2.1:3478?transport=tcp"]);
+});
+
+test("a browser is named by its own product and system, and not by those that it imitates", () => {
+  assert.equal(browserName("Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/140.0.0.0 Safari/537.36 Edg/140.0.0.0"), "Edge (Windows)");
+  assert.equal(browserName("Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 Chrome/140.0.0.0 Mobile Safari/537.36"), "Chrome (Android)");
+  assert.equal(browserName("Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) AppleWebKit/605.1.15 Version/18.0 Safari/604.1"), "Safari (iOS)");
+  assert.equal(browserName("Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"), "Firefox (Linux)");
+  assert.equal(browserName("curl/8"), UNKNOWN_BROWSER);
 });

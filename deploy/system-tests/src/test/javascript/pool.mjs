@@ -14,7 +14,7 @@ const shows = (instance, words) => page.locator(".instance").filter({ hasText: i
 /** Submits the open dialog for a drain, which must be refused, and then forces the drain. */
 async function force() {
   await dialog.getByRole("button", { name: "Drain", exact: true }).click();
-  await dialog.getByText("new calls would be refused;").waitFor();
+  await dialog.getByText("To continue nevertheless, select").waitFor();
   await dialog.getByLabel("Drain it even if").check();
   await finish("Drain");
 }

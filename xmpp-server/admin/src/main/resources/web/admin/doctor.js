@@ -3,7 +3,8 @@ import {el, fill} from '../shared/dom.js';
 import {commandLine, english, qualifyCommands, statusBadge} from '../shared/components.js';
 import {formatList, formatTime, t} from '../shared/i18n.js';
 import {explain, query} from './api.js';
-import {fieldOf, commandDefinitions} from './commands/definitions.js';
+import {commandDefinitions} from './commands/definitions.js';
+import {formOf, suggestedCommands} from './commands/suggestions.js';
 
 /**
  * @typedef {'verified' | 'notVerified' | 'failed'} Result
@@ -90,25 +91,11 @@ export function findingNotice({layer, stops, words, cure, result}, first, defini
 }
 
 /**
- * Extracts the commands from a remedy. They are in double quotes or follow "type:".
- * @param {string} advice
- */
-const suggestedCommands = (advice) => [...advice.matchAll(/"([^\s"]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
-
-/**
  * Shows a command to copy. A console command also gets a link to its prefilled form.
  * @param {string} text
  * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
 function suggestedCommand(text, definitions) {
-  const command = text.replace(/^trestle /, '');
-  const definition = definitions.filter(({words}) => `${command} `.startsWith(`${words} `)).sort((a, b) => b.words.length - a.words.length)[0];
-  if (!definition) return commandLine(text);
-  const fields = new URLSearchParams();
-  const values = command.slice(definition.words.length).trim().split(/\s+/);
-  definition.arguments.forEach((parameter, i) => {
-    if (values[i] && !values[i].startsWith('<')) fields.set(fieldOf(parameter), values[i]);
-  });
-  return el('div', {class: 'todo'}, commandLine(text),
-    el('a', {class: 'button little', href: `#/do/${definition.words.replaceAll(' ', '/')}${fields.size ? `?${fields}` : ''}`}, t('doctor.open')));
+  const form = formOf(text, definitions);
+  return form ? el('div', {class: 'todo'}, commandLine(text), el('a', {class: 'button little', href: form.href}, t('doctor.open'))) : commandLine(text);
 }

@@ -30,6 +30,7 @@ const MANAGEMENT_PAGES = new Map(Object.entries({
   '/users': () => import('./manage/users.js'),
   '/users/import': () => import('./manage/user-import.js'),
   '/users/access': () => import('./manage/user-access.js'),
+  '/users/events': () => import('./manage/user-events.js'),
   '/users/groups': () => import('./manage/groups.js'),
   '/users/links': () => import('./manage/links.js'),
   '/sessions': () => import('./manage/sessions.js'),
@@ -97,6 +98,8 @@ async function endSession() {
 
 /** @param {string} [ended] why a session has just ended */
 function requireLogin(ended) {
+  // Even a dialog that holds a new secret must not stay for the next person.
+  for (const dialog of document.querySelectorAll('dialog')) dialog.removeAttribute('closedby');
   closeView();
   top.hidden = true;
   showLogin(page, {ended, then: () => { renderHeader(); show(); }});

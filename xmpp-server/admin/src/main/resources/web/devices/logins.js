@@ -1,4 +1,5 @@
 // The devices that are logged in to an account with a password. The server lists them, and logs them out, through ad-hoc commands (XEP-0050).
+import {UNKNOWN_BROWSER} from '../guest/browser-name.js';
 import {xml} from '../guest/xmpp.js';
 import {toast} from '../shared/components.js';
 import {el, fill} from '../shared/dom.js';
@@ -28,7 +29,7 @@ const command = async (client, attributes, ...content) =>
 async function listDevices(client) {
   return [...(await command(client, {node: `${DEVICES}#list`})).querySelectorAll(`field[var^="${FIELD_PREFIX}"]`)].map((field) => {
     const [state, description = '', since = ''] = [...field.children].map((value) => value.textContent ?? '');
-    return {name: field.getAttribute('var')?.slice(FIELD_PREFIX.length) ?? '', state, description, since};
+    return {name: field.getAttribute('var')?.slice(FIELD_PREFIX.length) ?? '', state, description: description === UNKNOWN_BROWSER ? t('browser.other') : description, since};
   }).sort((one, other) => Number(other.state === 'current') - Number(one.state === 'current'));
 }
 

@@ -1,5 +1,6 @@
 // Authenticates a stream with a password, or with a login token (XEP-0484). The token keeps a user signed in across pages and reloads
 // without storing the password.
+import {browserName} from './browser-name.js';
 import {openFirst} from './sockets.js';
 import {preferences} from './storage.js';
 import {Stream, TIMEOUT_MILLIS, XmppError, xml} from './xmpp.js';
@@ -45,7 +46,7 @@ export async function authenticate(stream, {user, password, token}, invalidate =
   }
   const response = password ? plain : base64([...utf8(`${name}\0`), ...await prove(token.secret)]);
   const success = requireSuccess(await stream.exchange(xml('authenticate', SASL2, {mechanism: password ? 'PLAIN' : TOKEN_MECHANISM},
-    xml('initial-response', SASL2, {}, response), xml('user-agent', SASL2, {id: token.agent}, xml('software', SASL2, {}, 'Trestle in a browser')),
+    xml('initial-response', SASL2, {}, response), xml('user-agent', SASL2, {id: token.agent}, xml('software', SASL2, {}, browserName(navigator.userAgent))),
     password ? xml('request-token', FAST, {mechanism: TOKEN_MECHANISM}) : xml('fast', FAST, {invalidate: invalidate ? 'true' : null}))));
   token.secret = success.getElementsByTagNameNS(FAST, 'token')[0]?.getAttribute('token') ?? token.secret;
   await stream.next(); // The stream features follow without a restart.

@@ -96,13 +96,14 @@ function passwordForm(link) {
     const name = typed.toLowerCase().endsWith(suffix) ? typed.slice(0, -suffix.length) : typed;
     const {jid, cause} = await request('accept', {username: link.jid ? '' : name, password: password.value});
     if (cause) return explain(cause);
-    showPage(t(reset ? 'reset.done' : 'done'), card(t('address'), copyableText(jid), el('p', {}, t(reset ? 'reset.next' : 'done.next'))), !reset && apps());
+    showPage(t(reset ? 'reset.done' : 'done'), card(t('address'), copyableText(jid), el('p', {}, t(reset ? 'reset.next' : 'done.next'))),
+      policy?.spaces && card(t('calls'), el('p', {}, t('calls.why')), el('p', {}, el('a', {class: 'button', href: policy.spaces}, t('calls.open')))), !reset && apps());
     return undefined;
   });
 }
 
 addEventListener('hashchange', () => location.reload());
 
-const [answer] = await Promise.all([request('lookup'), loadTexts('/invite')]);
+const [answer, policy] = await Promise.all([request('lookup'), fetch('/api/join/policy').then((response) => response.json()).catch(() => null), loadTexts('/invite')]);
 if (answer.cause) showPage(t('failed'), el('p', {role: 'alert'}, explain(answer.cause)));
 else showLink(answer);

@@ -1,4 +1,5 @@
 // The fields and dialogs of the page for spaces. The page for device passwords uses the modal dialog too.
+import {toast} from '../shared/components.js';
 import {el} from '../shared/dom.js';
 import {field, form} from '../shared/form.js';
 import {t} from '../shared/i18n.js';
@@ -28,7 +29,10 @@ export function showDialog(title, content, submit, action, explain = (failure) =
   }});
   const cancel = el('button', {class: 'button', type: 'button', autofocus: submit.classList.contains('danger'), onclick: () => dialog.close()}, t('cancel'));
   dialog.append(form([el('h2', {id: 'dialog-title'}, title), ...content], [submit, cancel],
-    () => action().then(() => { dialog.close(); return undefined; }, explain)));
+    () => action().then(() => { dialog.close(); return undefined; }, (failure) => {
+      if (!dialog.open) toast(explain(failure));
+      return explain(failure);
+    })));
   document.body.append(dialog);
   dialog.showModal();
 }
@@ -72,5 +76,5 @@ export function replaceLink(space, change) {
  */
 export function deleteSpace(space, change) {
   showDialog(t('delete.title', {name: space.name}), [el('p', {}, t('delete.why'))], el('button', {class: 'button danger'}, t('delete')),
-    () => change({action: 'del', id: space.id}));
+    () => change({action: 'del', id: space.id}), (failure) => t(problemOf(failure, {'not-allowed': 'group'})));
 }

@@ -109,7 +109,8 @@ function card(space, client, change) {
     space.linkWorks ? copyableText(link) : el('p', {class: 'soft'}, t(space.guests ? 'links-off' : 'owner-only')),
     el('div', {class: 'actions'}, el('a', {id: `join-${space.id}`, class: 'button main', href: entry, 'aria-describedby': heading}, t('join')),
       space.guests && el('button', {id: `invite-${space.id}`, class: 'button', type: 'button', 'aria-describedby': heading, onclick: invite}, t('invite')),
-      button('edit', editSpace), button('new-link', replaceLink), button('delete', deleteSpace)));
+      button('edit', editSpace), button('new-link', replaceLink), !space.ofGroup && button('delete', deleteSpace)),
+    space.ofGroup && el('p', {class: 'soft small'}, t('problem.group')));
 }
 
 addEventListener('pageshow', (event) => event.persisted && location.reload());

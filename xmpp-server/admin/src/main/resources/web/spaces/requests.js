@@ -9,6 +9,7 @@ const CALLS = 'urn:trestle:calls:0';
  * @property {string} name
  * @property {string} call the call ID, or empty
  * @property {string} passcode empty if there is none
+ * @property {boolean} ofGroup whether a group owns it, so that only the operator can delete it
  * @property {string} path the join link without its origin
  * @property {boolean} linkWorks false if the space or the server's policy admits nobody by link
  * @property {boolean} guests
@@ -26,8 +27,9 @@ const PROBLEMS = {'bad-request': 'invalid', 'not-allowed': 'quota', 'item-not-fo
 /**
  * Returns the key of the text that explains a failed request.
  * @param {unknown} failure
+ * @param {Record<string, string>} [meanings] what conditions mean for this request in particular
  */
-export const problemOf = (failure) => `problem.${(failure instanceof XmppError && PROBLEMS[failure.condition]) || 'server'}`;
+export const problemOf = (failure, meanings) => `problem.${(failure instanceof XmppError && {...PROBLEMS, ...meanings}[failure.condition]) || 'server'}`;
 
 /** @param {Client} client */
 export const listSpaces = async (client) => parse(await client.sendIq('get', client.domain, xml('spaces', CALLS)));
@@ -57,7 +59,7 @@ function parse(answer) {
   const spaces = [...answer.getElementsByTagNameNS(CALLS, 'space')].map((space) => {
     /** @param {string} name */
     const read = (name) => space.getAttribute(name) ?? '';
-    return {id: read('id'), name: read('name'), call: read('call'), passcode: read('passcode'), path: read('path'),
+    return {id: read('id'), name: read('name'), call: read('call'), passcode: read('passcode'), ofGroup: read('of-group') === 'true', path: read('path'),
       linkWorks: read('link-works') === 'true', guests: read('guests') === 'true', waitingRoom: read('waiting-room') === 'true',
       admitUsers: read('admit-users') === 'true', participants: Number(read('participants')), waiting: Number(read('waiting'))};
   });

@@ -1,8 +1,8 @@
 // The list of console commands, and a form for each.
-import {el, fill} from '../../shared/dom.js';
+import {byId, el, fill} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {renderResult} from './command-result.js';
-import {t} from '../../shared/i18n.js';
+import {hasText, loadTexts, t} from '../../shared/i18n.js';
 import {ApiError, execute, explain, fileContent, notesOf, query} from '../api.js';
 import {ownAccountWarningFor} from '../own-account.js';
 import {generateSecret, requireSame} from '../secret-input.js';
@@ -67,6 +67,7 @@ export async function showCommand(page, words, entered) {
         fill(answer, el('p', {class: 'soft'}, t('running')));
         const result = await (fitsIntoUrl(definition, fields) ? query(words, fields) : execute(words, fields));
         fill(answer, ...notesOf(result).map((note) => el('p', {class: 'notice care'}, english(note))), renderResult(result));
+        if (!answer.isConnected && definition.right !== 'look') await showInDialog(words, answer);
       }
     } catch (error) {
       const isPreview = error instanceof ApiError && error.isPreview;
@@ -90,6 +91,16 @@ export async function showCommand(page, words, entered) {
     near.length ? el('nav', {class: 'near', 'aria-label': t('commands.related')},
       ...near.map((each) => el('a', {class: 'button little', href: address(each), title: each.summary}, each.words.slice(group.length + 1)))) : null));
   if (definition.right === 'look' && definition.arguments.every((each) => !each.required)) await run();
+}
+
+/**
+ * Shows the result of a command whose form the user has left meanwhile, because it may contain a secret that is shown only once.
+ * @param {string} words
+ * @param {HTMLElement} answer
+ */
+async function showInDialog(words, answer) {
+  const [{resultDialog}] = await Promise.all([import('../manage/ui/dialogs.js'), hasText('close') || loadTexts('/admin/manage')]);
+  if (!byId('top').hidden) resultDialog(words, answer);
 }
 
 /**

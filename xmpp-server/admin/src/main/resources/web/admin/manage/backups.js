@@ -75,7 +75,7 @@ function passphraseFields() {
 
 function download() {
   const passphrase = passphraseFields(), name = `trestle-${new Date().toISOString().slice(0, 19).replace(/\D/g, '')}`;
-  return formDialog({title: t('backup.download'), submit: t('backup.download'), success: '', parts: passphrase.parts,
+  return formDialog({title: t('backup.download'), submit: t('backup.download'), success: '', parts: passphrase.parts, isShownOnce: true,
     run: () => execute('backup snapshot', {name, password: passphrase.input.value}, BACKUP_TIMEOUT_MILLIS),
     renderResult: (result) => [startDownload(result), ...report(result)]});
 }

@@ -107,7 +107,7 @@ const badge = (role) => statusBadge(SIGNS[role], t(`instances.role.${role}`));
 function drain(name, target, movesCalls) {
   const move = checkbox(t('instances.drain.move'), movesCalls);
   const force = checkbox(t('instances.drain.force'));
-  return formDialog({title: t('instances.drain.title', {name}), submit: t('instances.drain'), success: t('instances.drain.done', {name}),
+  return formDialog({title: t('instances.drain.title', {name}), submit: t('instances.drain'), success: t('instances.drain.done', {name}), force,
     parts: [el('p', {}, t('instances.drain.effect')), move.element, force.element],
     run: () => execute('xmpp callbridge drain', {...target, move: move.input.checked, force: force.input.checked})});
 }

@@ -138,7 +138,7 @@ function changePool({callbridge: name, pool, handover}) {
 /** @param {string} name */
 const test = (name) => detailsDialog(t('test.title', {name}), (query) => query('probe callbridge', {name}), (result) => [overallResult(result),
   ...result.nodes.flatMap((/** @type {{node: string, steps: any[]}} */ {node, steps}) => [el('h3', {}, node), recordTable({label: node, columns: [
-    {name: t('result'), cell: (/** @type {any} */ step) => outcomeBadge(step.success)}, {name: t('details'), cell: (step) => english(step.words)}]}, steps)])]);
+    {name: t('result'), cell: (/** @type {any} */ step) => outcomeBadge(step.success)}, {name: t('details'), cell: (step) => english(step.words)}]}, steps)])], t('test.not-run'));
 
 /** @param {string} name */
 const remove = (name) => confirmAndRun({title: t('delete.title', {name}), effect: t('effect.xmpp callbridge del', {name}), submit: t('delete'),

@@ -78,13 +78,13 @@ function exportRecords() {
 function changeRetention(current) {
   const days = textField(t('history.retention'), {required: true, inputmode: 'numeric', value: String(current)}, t('history.retention.hint'));
   const force = checkbox(t('history.retention.force'));
-  return formDialog({title: t('history.retention.change'), submit: t('save'), success: t('saved'), parts: [days.element, force.element],
+  return formDialog({title: t('history.retention.change'), submit: t('save'), success: t('saved'), parts: [days.element, force.element], force,
     run: () => execute('call history retention', {days: days.input.value.trim(), force: force.input.checked})});
 }
 
 function setWebhook() {
   const url = textField('URL', {required: true, type: 'url'});
-  return formDialog({title: t('history.webhook.set'), submit: t('save'), success: t('saved'), parts: [url.element],
+  return formDialog({title: t('history.webhook.set'), submit: t('save'), success: t('saved'), parts: [url.element], isShownOnce: true,
     run: () => execute('call webhook set', {url: url.input.value.trim()}),
     renderResult: ({secret}) => [el('h3', {}, t('history.webhook.secret')), copyableText(secret)]});
 }

@@ -47,6 +47,6 @@ export function uploadCertificate(describe) {
     }
   }
 
-  return formDialog({title: t('certificate.upload'), submit: t('certificate.install'), success: t('certificate.installed'), run,
+  return formDialog({title: t('certificate.upload'), submit: t('certificate.install'), success: t('certificate.installed'), run, force,
     parts: [target.element, certificate.element, preview, key.element, bundle.element, force.element]});
 }

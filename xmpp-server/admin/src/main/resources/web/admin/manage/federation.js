@@ -90,4 +90,4 @@ const test = ({remote, local}) => detailsDialog(t('test.title', {name: remote}),
   recordTable({label: remote, columns: [
     {name: t('result'), cell: (/** @type {{success: boolean, description: string}} */ step) => outcomeBadge(step.success)},
     {name: t('details'), cell: (step) => english(step.description)}]}, result.steps),
-  result.remedy && el('p', {}, english(result.remedy))]);
+  result.remedy && el('p', {}, english(result.remedy))], t('test.not-run'));

@@ -30,4 +30,4 @@ const alarmNotice = ({words, cure, activeTimeSeconds}) => el('li', {class: 'noti
 const sendTestAlarm = () => detailsDialog(t('alarms.test'), () => execute('xmpp alarms test'), ({ways}) => [recordTable({label: t('alarms.test'), columns: [
   {name: t('alarms.destination'), cell: (/** @type {{way: string, works: boolean, answer: string}} */ {way}) => english(way)},
   {name: t('result'), cell: ({works}) => outcomeBadge(works)},
-  {name: t('details'), cell: ({answer}) => english(answer)}]}, ways)]);
+  {name: t('details'), cell: ({answer}) => english(answer)}]}, ways)], t('test.not-run'));

@@ -51,11 +51,11 @@ function invite() {
   const note = textField(t('link.note'), {dir: 'auto', maxlength: 200});
   const valid = selectField(t('link.valid'), [7, 1, 30].map((days) => [`${days}d`, formatSeconds(days * SECONDS_PER_DAY)]));
   const [jid, names, remark] = [address, groups, note].map(({input}) => () => input.value.trim() || undefined);
-  return formDialog({title: t('link.add'), submit: t('link.create'), success: t('link.created'), renderResult: showLink,
+  return formDialog({title: t('link.add'), submit: t('link.create'), success: t('link.created'), renderResult: showLink, isShownOnce: true,
     parts: [address, groups, note, valid].map((field) => field.element),
     run: () => execute('xmpp invite add', {jid: jid(), groups: names(), note: remark(), valid: valid.input.value, qr: true})});
 }
 
 /** @param {string} jid */
 export const createResetLink = (jid) => formDialog({title: t('user.reset.title', {name: jid}), submit: t('link.create'), success: t('link.created'),
-  parts: [el('p', {}, t('link.reset.effect'))], renderResult: showLink, run: () => execute('xmpp user reset', {jid, qr: true})});
+  parts: [el('p', {}, t('link.reset.effect'))], renderResult: showLink, isShownOnce: true, run: () => execute('xmpp user reset', {jid, qr: true})});

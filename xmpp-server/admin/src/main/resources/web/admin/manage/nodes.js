@@ -73,6 +73,6 @@ actions: ({name, page}) => [page && el('a', {class: 'row-action', href: page}, t
 /** @param {string} name */
 function drain(name) {
   const force = checkbox(t('node.drain.force'));
-  return formDialog({title: t('node.drain.title', {name}), submit: t('node.drain', {name}), success: t('node.drain.done', {name}), danger: true,
+  return formDialog({title: t('node.drain.title', {name}), submit: t('node.drain', {name}), success: t('node.drain.done', {name}), danger: true, force,
     parts: [el('p', {}, t('node.drain.effect')), force.element], run: () => execute('node drain', {force: force.input.checked})});
 }

@@ -146,4 +146,4 @@ const test = () => detailsDialog(t('relays.test'), (query) => query('turn probe'
   recordTable({label: t('relays.test'), columns: [
     {name: t('relay.path'), cell: (/** @type {any} */ probe) => identifier(`${probe.from} → ${probe.to} (${probe.transport})`)},
     {name: t('result'), cell: (probe) => outcomeBadge(probe.outcome === 'RELAYED')},
-    {name: t('details'), cell: (probe) => english(probe.words)}]}, result.probes)]);
+    {name: t('details'), cell: (probe) => english(probe.words)}]}, result.probes)], t('test.not-run'));

@@ -27,7 +27,8 @@ export function show(view) {
       {name: t('role'), cell: role},
       {name: t('state'), cell: (user) => (user.disabled ? statusBadge('stop', t('user.disabled')) : statusBadge('well', t('user.enabled')))},
       {name: t('nav.sessions'), live: true, cell: sessions},
-      {name: t('access'), cell: accessLink}]},
+      {name: t('events'), cell: ({jid}) => pageLink('events', t('events.show'), jid)},
+      {name: t('access'), cell: ({jid}) => pageLink('access', t('access.show'), jid)}]},
     empty: () => emptyState(t('users.none'), el('span', {}, t('users.none.why')))});
 
   /**
@@ -67,9 +68,14 @@ const sessions = ({jid, sessions: count}) => (count
   ? el('a', {id: `sessions-${encodeURIComponent(jid)}`, href: `#/sessions?part=${encodeURIComponent(`${jid}/`)}`}, t('user.online', {count: formatNumber(count)}))
   : null);
 
-/** @param {User} user */
-const accessLink = ({jid}) => el('a', {id: `grants-${encodeURIComponent(jid)}`, href: `#/users/access?jid=${encodeURIComponent(jid)}`,
-  'aria-label': `${t('access.show')}: ${jid}`}, t('access.show'));
+/**
+ * Links to a page about one user.
+ * @param {string} page
+ * @param {string} label
+ * @param {string} jid
+ */
+const pageLink = (page, label, jid) =>
+  el('a', {id: `${page}-page-${encodeURIComponent(jid)}`, href: `#/users/${page}?jid=${encodeURIComponent(jid)}`, 'aria-label': `${label}: ${jid}`}, label);
 
 /** Returns the new user's JID, or nothing if the administrator cancelled. */
 async function addUser() {

@@ -5,7 +5,7 @@ import {t} from '../../../shared/i18n.js';
 import {execute, notesOf} from '../../api.js';
 import {ownAccountWarningFor} from '../../own-account.js';
 import {textField} from './fields.js';
-import {button, errorNotice, warnings} from './layout.js';
+import {button, caveat, errorNotice, warnings} from './layout.js';
 import {loader} from './loader.js';
 
 /** @typedef {import('./layout.js').Part} Part */
@@ -21,17 +21,25 @@ let dialogs = 0;
 function open(title, style) {
   const id = `dialog${++dialogs}`;
   const body = el('div', {class: 'stack'});
-  const dialog = el('dialog', {class: `dialog manage ${style}`, 'aria-labelledby': id}, el('h2', {id}, title), body);
+  const dialog = el('dialog', {class: `dialog manage ${style}`, 'aria-labelledby': id}, el('h2', {id}, title), caveat(), body);
   const lifetime = new AbortController();
   /** @type {Promise<void>} */
   const closed = new Promise((resolve) => dialog.addEventListener('close', () => {
+    // A browser that does not know `closedby` closes any dialog at the second Escape, and so does a change of the page.
+    if (dialog.hasAttribute('closedby')) return dialog.showModal();
     dialog.remove();
     lifetime.abort();
     resolve();
   }));
+  dialog.addEventListener('cancel', (event) => dialog.hasAttribute('closedby') && event.preventDefault());
   document.body.append(dialog);
-  const closeButton = () => el('div', {class: 'actions'}, button(t('close'), () => dialog.close()));
-  return {dialog, body, closed, closeButton, signal: lifetime.signal};
+  /** @param {boolean} isHeld whether only a button or a logout closes the dialog */
+  const hold = (isHeld) => (isHeld ? dialog.setAttribute('closedby', 'none') : dialog.removeAttribute('closedby'));
+  const closeButton = () => el('div', {class: 'actions'}, button(t('close'), () => {
+    hold(false);
+    dialog.close();
+  }));
+  return {dialog, body, closed, closeButton, hold, signal: lifetime.signal};
 }
 
 /**
@@ -47,15 +55,28 @@ export function messageDialog(title, ...parts) {
 }
 
 /**
+ * Shows a result that cannot be shown again, until the user presses the button that closes it.
+ * @param {string} title
+ * @param {...Part} parts
+ */
+export function resultDialog(title, ...parts) {
+  const {dialog, body, closeButton, hold} = open(title, 'large');
+  hold(true);
+  fill(body, ...parts, closeButton());
+  dialog.showModal();
+}
+
+/**
  * Shows data that must first be loaded.
  * @template T
  * @param {string} title
- * @param {() => Promise<T>} load
+ * @param {(query: import('../../api.js').Query) => Promise<T>} load
  * @param {(data: T, signal: AbortSignal) => Part[]} render
+ * @param {string} [failure] the title of a failure, if `load` does something else than load data
  */
-export function detailsDialog(title, load, render) {
+export function detailsDialog(title, load, render, failure) {
   const {dialog, body, closed, closeButton, signal} = open(title, 'large');
-  fill(body, loader({signal, load, render: (data) => render(data, signal)}).element, closeButton());
+  fill(body, loader({signal, load, failure, render: (data) => render(data, signal)}).element, closeButton());
   dialog.showModal();
   return closed;
 }
@@ -69,12 +90,14 @@ export function detailsDialog(title, load, render) {
  * @param {() => Promise<any>} options.run runs the command
  * @param {string} options.success the confirmation; empty if only the rendered result can say whether all is well
  * @param {(result: any) => Part[]} [options.renderResult] keeps the dialog open to show the result
+ * @param {boolean} [options.isShownOnce] whether the result cannot be shown again, so that Escape must not close it
+ * @param {import('./fields.js').Checkbox} [options.force] the checkbox among the parts that stands for `--force`
  * @param {boolean} [options.danger]
  * @param {string} [options.confirmName] a name that the user must type, for a change that cannot be undone
  * @returns {Promise<any>} the command's result after the dialog has closed, or undefined if the user cancelled
  */
-export async function formDialog({title, parts, submit, run, success, renderResult, danger, confirmName}) {
-  const {dialog, body, closed, closeButton} = open(title, '');
+export async function formDialog({title, parts, submit, run, success, renderResult, isShownOnce = false, force, danger, confirmName}) {
+  const {dialog, body, closed, closeButton, hold} = open(title, '');
   const error = el('div', {class: 'load-status'});
   const submitButton = el('button', {class: `button ${danger ? 'danger' : 'main'}`, disabled: Boolean(confirmName)}, submit);
   const cancel = button(t('confirm.cancel'), () => dialog.close());
@@ -86,6 +109,7 @@ export async function formDialog({title, parts, submit, run, success, renderResu
   /** @param {boolean} value */
   function setBusy(value) {
     busy = value;
+    hold(value);
     cancel.disabled = value;
     submitButton.setAttribute('aria-disabled', String(value));
   }
@@ -98,6 +122,9 @@ export async function formDialog({title, parts, submit, run, success, renderResu
     fill(error);
     try {
       result = await run();
+      const isLoggedIn = dialog.hasAttribute('closedby');
+      setBusy(false);
+      hold(isShownOnce && isLoggedIn);
       const notes = notesOf(result);
       if (renderResult || notes.length) {
         fill(body, success && el('p', {class: 'sign well', role: 'status'}, success), warnings(notes), ...(renderResult?.(result) ?? []), closeButton());
@@ -107,15 +134,14 @@ export async function formDialog({title, parts, submit, run, success, renderResu
         toast(success);
       }
     } catch (failure) {
-      const notice = errorNotice(t('command-failed'), failure, t('change.no-response'));
+      setBusy(false);
+      const notice = errorNotice(t('command-failed'), failure, t('change.no-response'), force);
       if (dialog.open) fill(error, notice);
       else messageDialog(title, notice);
       submitButton.scrollIntoView({block: 'nearest'});
     }
-    setBusy(false);
   }
 
-  dialog.addEventListener('cancel', (event) => { if (busy) event.preventDefault(); });
   fill(body, el('form', {onsubmit}, ...parts, name && name.element, error, el('div', {class: 'actions'}, submitButton, cancel)));
   dialog.showModal();
   await closed;

@@ -5,6 +5,7 @@ import {generateSecret} from '../../secret-input.js';
 import {button} from './layout.js';
 
 /** @typedef {import('../../../shared/dom.js').Attributes} Attributes */
+/** @typedef {ReturnType<typeof checkbox>} Checkbox */
 
 let fields = 0;
 

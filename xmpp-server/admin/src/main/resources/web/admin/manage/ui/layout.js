@@ -2,7 +2,9 @@
 import {el, fill, fillIfChanged} from '../../../shared/dom.js';
 import {english, qualifyCommands} from '../../../shared/components.js';
 import {formatTime, t} from '../../../shared/i18n.js';
-import {explain, readOnly} from '../../api.js';
+import {ApiError, explain, readOnly} from '../../api.js';
+import {commandDefinitions} from '../../commands/definitions.js';
+import {formOf, suggestedCommands} from '../../commands/suggestions.js';
 
 /**
  * @typedef {import('../../../shared/dom.js').Part} Part
@@ -91,12 +93,25 @@ export const yesOrNo = (value) => t(value ? 'yes' : 'no');
  */
 export const warnings = (notes) => (notes.length ? el('div', {class: 'notice care'}, ...notes.map((note) => el('p', {}, english(qualifyCommands(note))))) : null);
 
+/** The clause of a message that advises `--force`, with the punctuation before it. */
+const FORCE_ADVICE = /[;,.] (?:(?![;,.] ).)*--force(?:(?![;,.] ).)*/g;
+
 /**
- * Shows why a request failed.
+ * Shows why a request failed. The node's advice is written for a shell, so it is turned into what the console offers.
  * @param {string} title
  * @param {unknown} error
  * @param {string} noResponse the explanation if the node did not respond
+ * @param {import('./fields.js').Checkbox} [force] the checkbox that stands for `--force`
  */
-export const errorNotice = (title, error, noResponse) => el('div', {class: 'notice stop', role: 'alert'},
-  el('h3', {class: 'sign'}, title),
-  el('p', {}, explain(error, noResponse)));
+export function errorNotice(title, error, noResponse, force) {
+  const message = error instanceof ApiError ? error.message : '', advice = force ? message.replace(FORCE_ADVICE, '') : message;
+  const notice = el('div', {class: 'notice stop', role: 'alert'}, el('h3', {class: 'sign'}, title),
+    el('p', {}, advice ? english(qualifyCommands(advice)) : explain(error, noResponse)),
+    advice !== message && el('p', {}, t('force.advice', {label: force?.element.textContent ?? ''})));
+  const commands = suggestedCommands(advice);
+  if (commands.length) {
+    commandDefinitions().then((definitions) => notice.append(el('div', {class: 'actions'}, ...commands.map((command) => formOf(command, definitions))
+      .map((form) => form && el('a', {class: 'button little', href: form.href}, t('command.open', {command: form.words}))))), () => {});
+  }
+  return notice;
+}

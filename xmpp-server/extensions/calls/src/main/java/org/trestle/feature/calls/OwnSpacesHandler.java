@@ -160,6 +160,7 @@ final class OwnSpacesHandler {
                     .attribute("name", space.displayName())
                     .attribute("call", space.get(MeetingSpaceField.CALL_ID))
                     .attribute("passcode", space.get(MeetingSpaceField.PASSCODE))
+                    .attribute("of-group", space.get(MeetingSpaceField.OWNER_GROUP) == null ? null : "true")
                     .attribute("path", space.linkPath())
                     .attribute(
                             "link-works",
