@@ -36,6 +36,7 @@ export class CallView {
   #toggles;
   #screen;
   #invite;
+  #title;
 
   /**
    * @param {HTMLElement} page
@@ -64,7 +65,7 @@ export class CallView {
       {key: 'w', label: t('join.speaker-view'), control: stage.viewToggle}, {key: '?', label: t('join.devices'), control: settings}];
     listenForShortcuts(shortcuts, own, signal);
     this.#toggles = el('div', {class: 'toggles'}, stage.viewToggle, inviteToggle, panel.toggles.people, panel.toggles.chat);
-    const title = el('h1', {class: 'cut', tabindex: '-1', title: admission.name}, el('bdi', {}, admission.name));
+    const title = this.#title = el('h1', {class: 'cut', tabindex: '-1', title: admission.name}, el('bdi', {}, admission.name));
     fill(page, el('main', {class: 'call'},
       el('header', {class: 'head'}, el('div', {class: 'about'}, title, this.#status), this.#locked, this.#toggles),
       el('div', {class: 'body'}, el('div', {class: 'banners'}, ...Object.values(this.#banners)), stage.element, panel.element),
@@ -79,7 +80,7 @@ export class CallView {
   }
 
   #update() {
-    const {people, media, own, isWaiting, isExtended, locked, hand, unreachable} = this.#call;
+    const {people, media, own, isWaiting, isExtended, locked, hand, unreachable} = this.#call, focused = document.activeElement;
     // A participant who is shown as muted stays silent even if its page keeps sending.
     this.#speakers.play([...(this.#sound.isHere ? people : [])].flatMap(([jid, {audible, sharesScreen}]) => {
       const {microphone, 'screen-audio': screenAudio} = media?.remote(jid)?.tracks ?? {};
@@ -98,6 +99,11 @@ export class CallView {
     this.#showBanners();
     this.#panel.update();
     this.#stage.update();
+    // A button disappears with its guest or participant, and the keyboard would have to start again at the top of the page.
+    if (focused && !focused.isConnected && document.activeElement === document.body) {
+      if (this.#panel.open === 'people') this.#panel.focus();
+      else this.#title.focus();
+    }
   }
 
   #showStatus() {

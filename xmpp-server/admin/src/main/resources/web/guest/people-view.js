@@ -53,8 +53,8 @@ export class PeopleView {
   #settings = el('div', {class: 'host'});
   #waiting = el('div', {class: 'waiting'});
   #list = el('ul', {});
-  element = el('div', {class: 'section'},
-    el('div', {class: 'people', role: 'group', tabindex: '0', 'aria-label': t('join.people')}, this.#settings, this.#waiting, this.#list));
+  #group = el('div', {class: 'people', role: 'group', tabindex: '0', 'aria-label': t('join.people')}, this.#settings, this.#waiting, this.#list);
+  element = el('div', {class: 'section'}, this.#group);
   /** The list items by nickname. Each is redrawn only when its own participant changes, so a busy call does not swallow clicks. @type {Map<string, HTMLElement>} */
   #items = new Map();
   /** The nickname of the participant whose menu is open. */
@@ -75,6 +75,10 @@ export class PeopleView {
       event.stopPropagation(); // The panel stays open.
       this.#closeMenu();
     });
+  }
+
+  focus() {
+    this.#group.focus();
   }
 
   update() {

@@ -31,7 +31,8 @@ export function listenForShortcuts(shortcuts, own, signal) {
       return event.preventDefault();
     }
     // On a keyboard without Latin letters, the position of the key counts.
-    const key = /^[ -~]$/.test(event.key) ? event.key.toLowerCase() : event.code.replace(/^Key/, '').toLowerCase();
+    const typed = event.key.replace(/[؟？]/, '?');
+    const key = /^[ -~]$/.test(typed) ? typed.toLowerCase() : event.code.replace(/^Key/, '').toLowerCase();
     const control = shortcuts.find((shortcut) => shortcut.key === key)?.control;
     if (!control?.offsetParent) return;
     event.preventDefault();

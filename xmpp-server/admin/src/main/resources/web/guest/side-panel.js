@@ -48,8 +48,12 @@ export class SidePanel {
     this.open = section;
     if (section === 'chat') this.#unread = 0;
     this.update();
-    if (section === 'chat') this.#sections.chat.focus();
-    else if (!section && previous) this.toggles[previous].focus();
+    if (section) this.focus();
+    else if (previous) this.toggles[previous].focus();
+  }
+
+  focus() {
+    if (this.open) this.#sections[this.open].focus();
   }
 
   update() {
