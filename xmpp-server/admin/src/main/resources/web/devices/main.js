@@ -53,7 +53,7 @@ const accountHeader = (user) => header(el('a', {href: '/spaces'}, t('spaces')), 
  * Shows the devices of an account with a password. Resolves to the text of a problem, if there is one.
  * @param {import('../guest/sign-in.js').Login} login
  */
-const signIn = (login) => session.start(login, [location.host], async (client) => {
+const signIn = (login) => session.start(login, [location.host, ...policy.others], async (client) => {
   const list = await loginList(client).catch(() => null), title = el('h1', {tabindex: '-1'}, t('logins'));
   if (!list) return t('problem.connection');
   fill(page, accountHeader(client.user), el('main', {}, el('div', {}, title, el('p', {class: 'soft'}, t('logins.why'))), list));

@@ -21,6 +21,9 @@ import org.trestle.runtime.console.ConsoleCommand;
 public final class PageRoute implements HttpRoute {
     private static final String JOIN = "/join";
     private static final Pattern CALL = Pattern.compile(JOIN + "/[^/]{0,100}");
+    /** The pages that have an XMPP session, which fails over to another node. */
+    private static final List<String> XMPP_PAGES = List.of(JOIN, "/spaces", "/devices");
+
     private static final String COMMANDS = "/commands.json";
 
     private final PageFiles files;
@@ -77,7 +80,7 @@ public final class PageRoute implements HttpRoute {
         if (file == null) {
             throw new IllegalArgumentException(path + " is not a page");
         }
-        if (!page.equals(JOIN) && !page.equals("/spaces")) {
+        if (!XMPP_PAGES.contains(page)) {
             return HttpRoute.now(file.answer(request));
         }
         String scheme = request.secure() ? "wss://" : "ws://";
