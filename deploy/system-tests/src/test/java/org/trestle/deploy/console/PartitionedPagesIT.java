@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.BridgeProcess;
 import org.trestle.deploy.support.Namespaces;
 import org.trestle.deploy.support.NodeProcess;
@@ -24,7 +25,7 @@ import org.trestle.deploy.support.ZoneServer;
 import org.trestle.deploy.support.client.PageScript;
 
 /**
- * The pages during a partition, and a call's reload through a join name with three DNS records. The nodes and Chromium have their
+ * The pages during a partition and after the failure of nodes, and a call's reload through a join name with three DNS records. The nodes and Chromium have their
  * own network namespaces. The steps are in {@code src/test/javascript/partition.mjs}.
  */
 @Timeout(900)
@@ -55,6 +56,8 @@ final class PartitionedPagesIT {
             cluster.form();
             NodeProcess first = cluster.node(1);
             first.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
+            first.commandWithInput(
+                    PASSWORD + "\n", "xmpp", "user", "add", "dana@" + ProcessCluster.DOMAIN, "--password-file", "-");
             first.command("space", "add", "Planning", "--call-id", "5000", "--passcode", "2468");
             first.command("space", "policy", "set", "--url", "https://" + JOIN_NAME + ":" + first.sharedPort());
             try (BridgeProcess bridge =
@@ -67,7 +70,14 @@ final class PartitionedPagesIT {
                         Map.of("PASSWORD", PASSWORD, "JOIN_NAME", JOIN_NAME, "NODES", String.join(" ", addresses)),
                         actions(network, cluster),
                         Integer.toString(first.sharedPort()));
-                assertEquals(List.of("partition", "reloadAfterAFailure"), steps);
+                assertEquals(
+                        List.of(
+                                "partition",
+                                "logout",
+                                "spacesAndDevicesOutliveTheirNode",
+                                "twoNodesReturn",
+                                "reloadAfterAFailure"),
+                        steps);
             }
         }
     }
@@ -95,9 +105,23 @@ final class PartitionedPagesIT {
             network.drop(1, true, "ip saddr " + others);
             network.drop(1, false, "ip daddr " + others);
         });
-        actions.put("HEAL THE PARTITION", () -> {
-            network.dropNothing(1);
+        actions.put(
+                "AWAIT THE END OF THE LEASE",
+                () -> Await.untilTrue(
+                        Await.TIMEOUT,
+                        () -> "node1 has no quorum",
+                        () -> cluster.node(1).state().equals("NO QUORUM")));
+        actions.put("END THE PARTITION", () -> network.dropNothing(1));
+        actions.put("START THE DEAD NODES", () -> {
+            cluster.node(2).start();
+            cluster.node(3).start();
+        });
+        actions.put("AWAIT THE BRIDGE", () -> {
             cluster.awaitHealthy();
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> "the bridge is connected",
+                    () -> cluster.node(1).command("bridge", "status").contains("host."));
         });
         cluster.nodes().forEach(node -> actions.put("KILL " + node.name().toUpperCase(Locale.ROOT), node::kill));
         return actions;
