@@ -304,7 +304,7 @@ final class DeletionInventory {
             turn high_capacity_mode, turn listen, turn name, turn public-ip, turn realm, turn restart, turn short_term_credentials,
             turn short_term_credentials_mode, turn tls, user add, user key add, user passwd, user role, user ssh enable, xmpp admin add,
             xmpp alarms test, xmpp anonymous disable, xmpp anonymous enable, xmpp archive off, xmpp archive on, xmpp callbridge add,
-            xmpp callbridge add-secret, xmpp callbridge drain, xmpp callbridge grant, xmpp callbridge handover,
+            xmpp callbridge add-secret, xmpp callbridge drain, xmpp callbridge grace, xmpp callbridge grant, xmpp callbridge handover,
             xmpp callbridge retire-secret, xmpp callbridge rotate-secret, xmpp callbridge set-secret, xmpp callbridge switch,
             xmpp callbridge undrain, xmpp certs, xmpp clock repair, xmpp cluster ca rotate, xmpp cluster enable, xmpp cluster form,
             xmpp cluster initialize, xmpp cluster invite, xmpp cluster relocate, xmpp cluster trust, xmpp component add,

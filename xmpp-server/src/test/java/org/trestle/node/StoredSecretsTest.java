@@ -16,7 +16,7 @@ final class StoredSecretsTest {
     private static final String WITHOUT_SECRETS = """
             .acme-challenges .deleted-names .floating-addresses .migrations .node-invitation-creators .oidc-link-guard .public-names
             .restore .staged .store .turn-relays .turn-revocations .turn-revoked alarms-told archive-senders connector-leases
-            call-event-spaces call-events call-totals callbridge-grants callbridge-handover calls draining federation federation-links
+            call-event-spaces call-events call-totals callbridge-grace callbridge-grants callbridge-handover calls draining federation federation-links
             group-names groups guest-policy jitsi jitsi-switches join-page-images of-account.archive-preferences
             of-account.avatar of-account.blocking of-account.correspondents of-account.group-bookmarks
             of-account.groups of-account.guest-admission of-account.guest-bridge of-account.last-seen

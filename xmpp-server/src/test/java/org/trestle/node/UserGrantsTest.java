@@ -44,7 +44,7 @@ final class UserGrantsTest {
     private static final String WITHOUT_ACCESS = """
             .acme .acme-challenges .applied-settings .auth .deleted-names .floating-addresses .migrations .oidc-link-guard .public-names .restore .staged
             .store .turn-keys .turn-relays .turn-revocations .turn-revoked alarms-told archive-senders connector-leases
-            backup-schedule bridge-calls callbridge-grants callbridge-handover callbridges calls cluster components domains draining edge-names edges
+            backup-schedule bridge-calls callbridge-grace callbridge-grants callbridge-handover callbridges calls cluster components domains draining edge-names edges
             federation federation-links group-names groups guest-policy jitsi jitsi-file-keys jitsi-switches
             jitsi-tokens join-page-images ldap-sources of-account.archive-preferences of-account.avatar
             of-account.blocking of-account.correspondents of-account.last-seen of-account.ldap-profile

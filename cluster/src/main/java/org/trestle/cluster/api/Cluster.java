@@ -56,9 +56,6 @@ public interface Cluster {
     /** From this level on, a call bridge or gateway can have two valid secrets. */
     int LEVEL_SECRET_ROTATION = LEVEL_DIRECT_BRIDGES;
 
-    /** The log says whether a node or the component itself has ended a component's connection. */
-    int LEVEL_COMPONENT_GRACE = LEVEL_DIRECT_BRIDGES;
-
     /** Every member compares the list of members that a bridge's instance returns with the record of that room. */
     int LEVEL_MEMBER_CHECK = LEVEL_DIRECT_BRIDGES;
 

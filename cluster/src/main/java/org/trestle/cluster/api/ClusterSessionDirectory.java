@@ -99,7 +99,7 @@ public interface ClusterSessionDirectory {
 
     CompletionStage<Void> detach(String domain, String connection);
 
-    /** Like {@link #detach}, with the cause {@link Cause#INTERRUPTED} from {@link Cluster#LEVEL_COMPONENT_GRACE} on. */
+    /** Like {@link #detach}, with the cause {@link Cause#INTERRUPTED}. */
     CompletionStage<Void> interrupt(String domain, String connection);
 
     @Nullable

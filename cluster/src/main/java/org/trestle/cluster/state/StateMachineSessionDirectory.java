@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ListenerRegistration;
@@ -193,8 +192,7 @@ public final class StateMachineSessionDirectory implements ClusterSessionDirecto
 
     @Override
     public CompletionStage<Void> interrupt(String domain, String connection) {
-        boolean isKnownToAll = state.level() >= Cluster.LEVEL_COMPONENT_GRACE;
-        return settle(submission.submit(new Command.Detach(domain, connection, isKnownToAll)));
+        return settle(submission.submit(new Command.Detach(domain, connection, true)));
     }
 
     private static CompletionStage<Void> settle(CompletionStage<StateMachineResult> answer) {

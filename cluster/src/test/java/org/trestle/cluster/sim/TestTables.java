@@ -24,6 +24,7 @@ public final class TestTables {
                             "operators",
                             "operators.ssh",
                             "callbridges",
+                            "callbridge-grace",
                             "callbridge-grants",
                             "callbridge-handover",
                             "callbridge-pools",

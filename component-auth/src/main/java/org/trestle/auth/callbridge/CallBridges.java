@@ -1,5 +1,6 @@
 package org.trestle.auth.callbridge;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -13,6 +14,10 @@ import org.trestle.cluster.api.ListenerRegistration;
  * {@link org.trestle.cluster.api.ClusterUnavailableException}. Thread-safe.
  */
 public interface CallBridges {
+    /** Whack can need 95 s to notice that its stream has ended, and Babbler waits for up to 59 s. */
+    Duration DEFAULT_GRACE_PERIOD = Duration.ofMinutes(2);
+
+    Duration MAX_GRACE_PERIOD = Duration.ofHours(1);
 
     /** Returns the other components. They are not call bridges, but {@link #check} and {@link #onRevoked} cover them too. */
     GatewayStore gateways();
@@ -77,6 +82,13 @@ public interface CallBridges {
     CompletionStage<Void> setHandover(String name, boolean isEnabled);
 
     boolean hasHandover(String name);
+
+    /** Sets how long a call bridge's calls outlast its last connection; null restores the default. Fails if it does not exist. */
+    CompletionStage<Void> setGracePeriod(String name, @Nullable Duration period);
+
+    /** Returns null if the call bridge has the default. */
+    @Nullable
+    Duration gracePeriod(String name);
 
     /** Sets whether all instances of a call bridge are active, and share its calls. Fails if it does not exist. */
     CompletionStage<Void> setPool(String name, boolean isPool);

@@ -3,6 +3,7 @@ package org.trestle.auth.callbridge;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     static final String TABLE = "callbridges";
     private static final String GRANTS = "callbridge-grants";
     private static final String HANDOVER = "callbridge-handover";
+    private static final String GRACE = "callbridge-grace";
     private static final String POOLS = "callbridge-pools";
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
@@ -184,6 +186,7 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
                 .delete(GRANTS, name)
                 .delete(HANDOVER, name)
                 .delete(POOLS, name)
+                .delete(GRACE, name)
                 .add(new BridgeDrains(tables).deletionOf(name));
     }
 
@@ -200,6 +203,17 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     @Override
     public boolean hasHandover(String name) {
         return tables.get(HANDOVER, name) != null && tables.get(TABLE, name) != null;
+    }
+
+    @Override
+    public CompletionStage<Void> setGracePeriod(String name, @Nullable Duration period) {
+        return setRow(GRACE, name, period == null ? null : out -> out.writeLong(period.toSeconds()), Change.of());
+    }
+
+    @Override
+    public @Nullable Duration gracePeriod(String name) {
+        Row row = tables.get(GRACE, name);
+        return row == null ? null : FORMAT.read(row.value(), in -> Duration.ofSeconds(in.readLong()));
     }
 
     @Override
@@ -226,12 +240,18 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     private CompletionStage<Void> setFlag(String table, String name, boolean isSet, Change.Builder change) {
+        return setRow(table, name, isSet ? _ -> {} : null, change);
+    }
+
+    /** @param value null to delete the row */
+    private CompletionStage<Void> setRow(
+            String table, String name, VersionedEncoding.@Nullable Writer value, Change.Builder change) {
         String key = name.toLowerCase(Locale.ROOT);
         if (tables.get(TABLE, key) == null) {
             return missing(name);
         }
-        return tables.commit(
-                        (isSet ? change.put(table, key, FORMAT.write(out -> {})) : change.delete(table, key)).build())
+        return tables.commit((value != null ? change.put(table, key, FORMAT.write(value)) : change.delete(table, key))
+                        .build())
                 .thenApply(done -> null);
     }
 

@@ -232,6 +232,7 @@ final class RoutingAndSessionWiring {
                         delivery,
                         handover,
                         poolRouter,
+                        names::gracePeriod,
                         dependencies.limits(),
                         priorities,
                         memory,

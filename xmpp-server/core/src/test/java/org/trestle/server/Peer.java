@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.LeaseRequest;
 import org.trestle.protocol.jid.BareJid;
@@ -70,6 +71,9 @@ public final class Peer extends PeerInbox {
 
     /** Whether the peer's socket keeps accepting some output. */
     public volatile boolean readsSlowly;
+
+    public volatile boolean wasReset;
+    public volatile ConnectionPeer.Path path = ConnectionPeer.Path.DIRECT;
 
     public volatile InputState inputState = InputState.CURRENT;
     public volatile boolean leftDuringLogin;
@@ -345,7 +349,7 @@ public final class Peer extends PeerInbox {
     }
 
     /** Ends the connection as a yielding connector does. A service account closes its stream, and a component only its socket. */
-    void releaseLease() {
+    public void releaseLease() {
         loop.execute(() -> {
             StreamListener server = listener;
             if (open && server != null) {
@@ -513,6 +517,16 @@ public final class Peer extends PeerInbox {
         @Override
         public EventLoop loop() {
             return loop;
+        }
+
+        @Override
+        public boolean wasReset() {
+            return wasReset;
+        }
+
+        @Override
+        public ConnectionPeer connectionPeer() {
+            return new ConnectionPeer(peer(), ConnectionPeer.UNKNOWN, path, null);
         }
 
         @Override

@@ -8,6 +8,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.connector.PingHabit;
 import org.trestle.protocol.connector.StanzaPosition;
@@ -83,6 +84,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     /** Whether this node has ended the connection, or is about to, for a reason that is not the component's. */
     private volatile boolean isInterrupted;
+
+    /** Whether the connection has broken in a way that the component's program need not have caused. */
+    private boolean isCut;
 
     private boolean disconnected;
     private boolean finished;
@@ -197,15 +201,19 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     /** Returns whether the end of this connection does not show that the component's program has ended. */
     boolean isExpectedBack() {
-        return isInterrupted || !isAccepted;
+        return isInterrupted || isCut || !isAccepted;
     }
 
-    /** A load balancer may cut its connections to a node that has closed its port. */
+    /**
+     * A load balancer may cut its connections to a node that has closed its port. When it stops, its connections end like those of
+     * a program that exits without closing its stream.
+     */
     @Override
     public void broken() {
         if (components.isLeaving()) {
             markInterrupted();
         }
+        isCut = connector == null && (stream().wasReset() || connectionPeer().path() != ConnectionPeer.Path.DIRECT);
         closed();
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,12 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
     public boolean hasHandover(String domain) {
         String name = name(domain);
         return name != null && callBridges.hasHandover(name);
+    }
+
+    public Duration gracePeriod(String domain) {
+        String name = name(domain);
+        Duration chosen = name == null ? null : callBridges.gracePeriod(name);
+        return chosen == null ? CallBridges.DEFAULT_GRACE_PERIOD : chosen;
     }
 
     /** Returns whether this is the domain of a call bridge whose instances share its calls. */

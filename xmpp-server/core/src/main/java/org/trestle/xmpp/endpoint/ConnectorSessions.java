@@ -126,6 +126,15 @@ public final class ConnectorSessions implements ClusterSessionDirectory.Listener
         return link.isEmpty() ? connection : Endpoint.COMPONENT_AUDIENCE + domain + '/' + link;
     }
 
+    /**
+     * Identifies the program that receives a component's stanzas, or returns an empty string if none is connected. Each plain
+     * connection may be another program, whereas a session outlasts its connections.
+     */
+    public static String programOf(ClusterSessionDirectory directory, String domain) {
+        ComponentConnectionEntry active = directory.active(domain);
+        return active == null ? "" : sessionOf(domain, active.connection());
+    }
+
     /** Returns whether an {@linkplain Endpoint#sessionId ID} is that of one of these sessions. */
     public static boolean isSession(String id) {
         return id.startsWith(Endpoint.COMPONENT_AUDIENCE);

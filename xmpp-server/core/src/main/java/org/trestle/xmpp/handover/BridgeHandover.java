@@ -366,13 +366,6 @@ public final class BridgeHandover implements AutoCloseable {
         routing().withdrawPresence(domain, this::isLost);
     }
 
-    /** Returns the presence that ends an instance's presence for a session. A participant's own says why it has left. Thread-safe. */
-    public Presence withdrawalOf(Jid address, String instance, UserSession session, Jid to) {
-        return BridgeInstances.isInstance(instance) && joins.isConfirmedAs(session, address)
-                ? Muc.removal(address, session.address(), reasonOfLoss(address.domain()))
-                : Presence.of(Presence.Type.UNAVAILABLE, address, to);
-    }
-
     /** Presence from before a bridge became a pool names no instance. It is that of its call's first owner. */
     private boolean isLost(Jid address, String instance) {
         return BridgeInstances.isInstance(instance)
@@ -381,7 +374,8 @@ public final class BridgeHandover implements AutoCloseable {
                         && !instances.leaseOf(address).history().isEmpty();
     }
 
-    private String reasonOfLoss(String domain) {
+    /** Returns why a participant is removed whose instance has ended. */
+    public String reasonOfLoss(String domain) {
         return instances.hasHandover(domain) ? HandoverOutcome.TIMED_OUT.reason() : NOT_HANDED_OVER;
     }
 

@@ -137,7 +137,7 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
     }
 
     /** Returns whether a bridge has confirmed a session's join from this address. Thread-safe. */
-    boolean isConfirmedAs(UserSession session, Jid occupant) {
+    public boolean isConfirmedAs(UserSession session, Jid occupant) {
         return bySession.getOrDefault(session, List.of()).stream()
                 .anyMatch(join -> occupant.equals(join.occupant()) && Muc.isJoin(join.presence()));
     }

@@ -138,7 +138,7 @@ public final class Muc {
     }
 
     /** Returns the presence that tells an occupant of its removal for a technical reason (XEP-0045 7.14). */
-    static Presence removal(Jid occupant, Jid user, String reason) {
+    public static Presence removal(Jid occupant, Jid user, String reason) {
         Element item = Element.of("item", USER)
                 .attribute("affiliation", "none")
                 .attribute("role", "none")
@@ -147,6 +147,19 @@ public final class Muc {
         Element.Builder removal =
                 Element.of("x", USER).child(item).child(status("110")).child(status("333"));
         return Presence.of(Presence.Type.UNAVAILABLE, occupant, user, removal.build());
+    }
+
+    /** Returns the presence that tells an occupant of another one's departure (XEP-0045 7.14). */
+    public static Presence departure(Jid occupant, Jid user) {
+        Element item = Element.of("item", USER)
+                .attribute("affiliation", "none")
+                .attribute("role", "none")
+                .build();
+        return Presence.of(
+                Presence.Type.UNAVAILABLE,
+                occupant,
+                user,
+                Element.of("x", USER).child(item).build());
     }
 
     private static Element status(String code) {

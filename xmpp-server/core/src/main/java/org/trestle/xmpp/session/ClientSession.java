@@ -77,7 +77,7 @@ public final class ClientSession extends Endpoint implements UserSession {
     private @Nullable ComponentRequestTimer requestTimer;
 
     /** Null until the session has exchanged presence with a call at a component. */
-    private @Nullable BridgeJoinRecorder joins;
+    private volatile @Nullable JoinedCalls joins;
 
     private int pings;
     private boolean discardsWaitingStanzas;
@@ -604,13 +604,20 @@ public final class ClientSession extends Endpoint implements UserSession {
     private boolean endsEarlierJoin(Presence presence, Jid from) {
         return presence.type() == Presence.Type.UNAVAILABLE
                 && presenceState.hasDirectedPresenceTo(from)
-                && BridgeJoinRecorder.isAboutCall(this, presence, from);
+                && JoinedCalls.isAboutCall(this, presence, from);
     }
 
-    BridgeJoinRecorder joins() {
-        if (joins == null) {
-            joins = new BridgeJoinRecorder(this);
+    JoinedCalls joins() {
+        JoinedCalls known = joins;
+        if (known == null) {
+            known = new JoinedCalls(this, sessions.directory());
+            joins = known;
         }
+        return known;
+    }
+
+    /** Returns null if the session has never joined a call at a component. Thread-safe. */
+    public @Nullable JoinedCalls joinedCalls() {
         return joins;
     }
 

@@ -150,7 +150,7 @@ public final class SessionPresence {
             bounce(sent, notRecorded);
             return;
         }
-        if (BridgeJoinRecorder.isAboutCall(session, sent, to)) {
+        if (JoinedCalls.isAboutCall(session, sent, to)) {
             session.joins().onSent(sent, to);
         }
         if (sent.type() == Presence.Type.UNAVAILABLE) {
@@ -160,8 +160,7 @@ public final class SessionPresence {
             if (isJoinOfEndedSession(to)) {
                 return;
             }
-            if (directed.size() >= session.context().limits().maxDirected()
-                    || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
+            if (!hasRoomFor(to)) {
                 bounce(
                         sent,
                         StanzaError.of(
@@ -183,6 +182,21 @@ public final class SessionPresence {
         } else {
             session.route(sent);
         }
+    }
+
+    private boolean hasRoomFor(Jid to) {
+        return directed.size() < session.context().limits().maxDirected()
+                && directedBytes() + footprint(to) <= MAX_DIRECTED_BYTES;
+    }
+
+    /** Counts a component's address among the recipients of directed presence. Returns false if there is no room for it. */
+    boolean addDirected(Jid to) {
+        if (!directed.contains(to) && hasRoomFor(to) && admitsGrowth(footprint(to))) {
+            directed.add(to);
+            published.addComponent(to);
+            session.replicateState();
+        }
+        return directed.contains(to);
     }
 
     /**
@@ -242,6 +256,7 @@ public final class SessionPresence {
                 + directedBytes()
                 + DirectedPresenceRecorder.BYTES_PER_CHAR
                         * session.get(DirectedPresenceRecorder.STATE).length()
+                + JoinedCalls.BYTES_PER_CHAR * session.get(JoinedCalls.STATE).length()
                 + session.get(WITHDRAWN).length();
     }
 
@@ -403,6 +418,9 @@ public final class SessionPresence {
         last = broadcast;
         directed.addAll(directedTo);
         published.restore(binding);
+        if (!session.get(JoinedCalls.STATE).isEmpty()) {
+            session.joins();
+        }
 
         carbons = SessionAvailabilityCodec.wantsCarbons(binding);
     }

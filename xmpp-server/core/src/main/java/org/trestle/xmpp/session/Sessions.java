@@ -86,6 +86,10 @@ public final class Sessions implements AutoCloseable {
                 binding -> unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session()));
     }
 
+    ClusterSessionDirectory directory() {
+        return cluster.directory();
+    }
+
     public SessionContext sessionContext() {
         return sessionContext;
     }

@@ -36,6 +36,7 @@ public final class CallBridgeCapability {
             .table("callbridges", CONFIGURATION)
             .table("callbridge-grants", CONFIGURATION)
             .table("callbridge-handover", CONFIGURATION)
+            .table("callbridge-grace", CONFIGURATION)
             .table("callbridge-pools", CONFIGURATION)
             // These keep each room of a pool on the instance that has its password and bans. A rollback leaves them
             // unchanged, because it does not roll back the instances' storage.

@@ -1,6 +1,7 @@
 package org.trestle.operations.xmpp;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.ReportedConnections;
+import org.trestle.runtime.console.TimeArgument;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -42,6 +44,7 @@ public final class CallBridgeCommands {
             boolean granted,
             boolean hasHandover,
             boolean isPool,
+            @Nullable Duration gracePeriod,
             List<String> nodes) {}
 
     private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
@@ -54,6 +57,13 @@ public final class CallBridgeCommands {
             .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
             .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
             .optional("Pool", "pool", OutputSchema.FLAG, view -> view.isPool() ? true : null)
+            .optional(
+                    "Grace period (s)",
+                    "graceSeconds",
+                    OutputSchema.NUMBER,
+                    view -> view.gracePeriod() == null
+                            ? null
+                            : view.gracePeriod().toSeconds())
             .optional(
                     "Connected to",
                     "connectedTo",
@@ -115,6 +125,11 @@ public final class CallBridgeCommands {
                         "<name> <on|off>",
                         "sets whether a call bridge's calls continue on the standby that takes over, or on the other instances of its pool",
                         CallBridgeCommands::handover),
+                CommandDefinition.transaction(
+                        "xmpp callbridge grace",
+                        "<name> <duration>",
+                        "sets how long the calls of a direct bridge wait for it to connect again; \"default\" means 2 minutes",
+                        CallBridgeCommands::grace),
                 CommandDefinition.readOnly(
                         "xmpp callbridge list",
                         "[--show-secrets]",
@@ -195,6 +210,28 @@ public final class CallBridgeCommands {
                         : "the calls of callbridge " + request.argument(0) + " end with its active instance");
     }
 
+    private Confirmation grace(ConsoleRequest request) throws ConsoleException {
+        String text = request.argument(1);
+        Duration period = text.equalsIgnoreCase("default")
+                ? null
+                : TimeArgument.parseDuration(text, "s", CallBridges.MAX_GRACE_PERIOD);
+        if (period != null && period.toNanosPart() != 0) {
+            throw new ConsoleException("a grace period is a whole number of seconds; nothing was changed");
+        }
+        if (period != null && cluster.level() < Cluster.LEVEL_AGREED_CALLS) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a member runs an earlier release, which would ignore the grace period; upgrade all nodes. Nothing was changed");
+        }
+        Await.appliedEverywhere(cluster, callBridges.setGracePeriod(nameOf(request), period));
+        Duration effective = period == null ? CallBridges.DEFAULT_GRACE_PERIOD : period;
+        return Confirmation.of(
+                effective.isZero()
+                        ? "the calls of callbridge " + request.argument(0) + " end with its last direct connection"
+                        : "callbridge " + request.argument(0) + " keeps its calls if it connects again within "
+                                + effective.toSeconds() + " s");
+    }
+
     private List<CallBridgeView> list(ConsoleRequest request) {
         ReportedConnections.await(cluster, request);
         return callBridges.list().stream()
@@ -216,6 +253,7 @@ public final class CallBridgeCommands {
                 callBridges.isGranted(bridge.name()),
                 callBridges.hasHandover(bridge.name()),
                 callBridges.isPool(bridge.name()),
+                callBridges.gracePeriod(bridge.name()),
                 callBridges.isPool(bridge.name())
                         ? nodes(address).stream().distinct().toList()
                         : nodes(address));

@@ -4,10 +4,12 @@ import static org.trestle.admin.capability.SettingType.DOMAIN;
 import static org.trestle.admin.capability.SettingType.FLAG;
 import static org.trestle.admin.capability.SettingType.choice;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
@@ -31,7 +33,12 @@ public final class XmppSections {
 
     private record Domain(HostedDomain hosted, boolean anonymous) {}
 
-    private record Bridge(CallBridge bridge, boolean managesUsers, boolean hasHandover, boolean isPool) {}
+    private record Bridge(
+            CallBridge bridge,
+            boolean managesUsers,
+            boolean hasHandover,
+            boolean isPool,
+            @Nullable Duration gracePeriod) {}
 
     private XmppSections() {}
 
@@ -103,7 +110,12 @@ public final class XmppSections {
     public static SettingsSection<?> callBridges() {
         SettingsSection<Bridge> bridges = SettingsSection.named(
                         "call-bridges", SettingType.COMPONENT_NAME, XmppSections::bridgesOf)
-                .storedIn("callbridges", "callbridge-grants", "callbridge-handover", "callbridge-pools")
+                .storedIn(
+                        "callbridges",
+                        "callbridge-grants",
+                        "callbridge-handover",
+                        "callbridge-pools",
+                        "callbridge-grace")
                 .field(
                         "secret",
                         SettingType.COMPONENT_SECRET,
@@ -111,6 +123,11 @@ public final class XmppSections {
                 .field("manages-users", FLAG, Bridge::managesUsers)
                 .field("handover", FLAG, Bridge::hasHandover)
                 .field("pool", FLAG, Bridge::isPool)
+                .field(
+                        "grace",
+                        SettingType.duration(Duration.ZERO, CallBridges.MAX_GRACE_PERIOD)
+                                .unsetBy("default"),
+                        Bridge::gracePeriod)
                 .check(bridge -> ComponentArguments.checkEntry(bridge, "components"))
                 .add("xmpp callbridge add-secret <>");
         return SecretRotationCommands.addRules(
@@ -120,6 +137,7 @@ public final class XmppSections {
                 .toggle("manages-users", "xmpp callbridge grant <>", "xmpp callbridge withdraw <>")
                 .toggle("handover", "xmpp callbridge handover <> on", "xmpp callbridge handover <> off")
                 .toggle("pool", "xmpp callbridge pool <> on", "xmpp callbridge pool <> off")
+                .change("xmpp callbridge grace <> <grace>")
                 .remove("xmpp callbridge del <>")
                 .withAccess(access -> access.logins().grant("manages-users", false));
     }
@@ -132,7 +150,8 @@ public final class XmppSections {
                                 each,
                                 bridges.isGranted(each.name()),
                                 bridges.hasHandover(each.name()),
-                                bridges.isPool(each.name())))
+                                bridges.isPool(each.name()),
+                                bridges.gracePeriod(each.name())))
                         .toList(),
                 each -> each.bridge().name());
     }

@@ -16,10 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.protocol.jid.Jid;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Presence;
+import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.RedirectTargets;
 import org.trestle.server.StreamDrainerFixture;
@@ -28,8 +30,9 @@ import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
-/** When the cluster ends the only connection of a direct component, its stanzas and its presence last for the same 10 s. */
+/** When a direct component loses its only connection, its messages and its presence last for the same time. */
 final class ComponentGracePeriodTest extends StreamDrainerFixture {
+    private static final Duration GRACE = Duration.ofSeconds(5);
     private static final Jid OCCUPANT = Jid.of("call@cb1.trestle.test/bob");
 
     /** A drain with these targets redirects no connection. */
@@ -57,7 +60,10 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         STOP,
         LOST_NODE,
         /** The node is fenced, and can still commit the end of the connection. */
-        FENCED_NODE
+        FENCED_NODE,
+        RESET,
+        /** A load balancer stops, and its kernel closes the connection. */
+        STOPPED_PROXY
     }
 
     private Peer alice;
@@ -68,6 +74,7 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         alice = ofAlice.client("alice", "a");
         bridge = leaving.component("cb1").send(Presence.of(Presence.Type.AVAILABLE, OCCUPANT, alice.jid));
         alice.expectPresence(Presence.Type.AVAILABLE, OCCUPANT);
+        TestCluster.await(leaving.callBridges.setGracePeriod("cb1", GRACE));
         cluster.settle();
     }
 
@@ -84,6 +91,14 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
                 cluster.declareLost(leaving);
             }
             case FENCED_NODE -> leaving.serve(false);
+            case RESET -> {
+                bridge.wasReset = true;
+                bridge.breakConnection();
+            }
+            case STOPPED_PROXY -> {
+                bridge.path = ConnectionPeer.Path.BALANCER;
+                bridge.breakConnection();
+            }
         }
         cluster.settle();
         pass(Duration.ofMillis(500));
@@ -103,20 +118,20 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         beginCall(cluster.node(2));
         endConnection(cause);
         alice.chat(OCCUPANT, "meanwhile");
-        pass(Duration.ofMillis(9_500));
+        pass(GRACE.minusMillis(500));
         cluster.node(1).component("cb1").expectMessage("meanwhile");
         pass(Duration.ofSeconds(3));
         alice.expectNothing();
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"DRAIN", "LOST_NODE", "RESET"})
     @Tag("slow")
     void theStanzasAndThePresenceOfABridgeThatStaysAwayEndTogether(Cause cause) throws Exception {
         beginCall(cluster.node(2));
         endConnection(cause);
         alice.chat(OCCUPANT, "meanwhile");
-        pass(Duration.ofMillis(9_500));
+        pass(GRACE.multipliedBy(cause == Cause.RESET ? 1 : 2).minusMillis(500));
         alice.expectNothing();
         pass(Duration.ofSeconds(1));
         assertEquals(
@@ -126,6 +141,65 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
                         .sorted(Comparator.reverseOrder())
                         .toList());
         assertEquals(1, cluster.node(2).counted("xmpp.route.component-away"));
+    }
+
+    @Test
+    @Tag("slow")
+    void theDefaultFitsWhackAndRequestsAreAnsweredMeanwhile() throws Exception {
+        beginCall(cluster.node(2));
+        TestCluster.await(leaving.callBridges.setGracePeriod("cb1", null));
+        endConnection(Cause.RESET);
+        alice.chat(OCCUPANT, "meanwhile");
+        alice.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                OCCUPANT.bare(),
+                "request",
+                Element.of("query", "urn:example").build()));
+        alice.send(Iq.of(
+                Iq.Type.GET,
+                null,
+                OCCUPANT,
+                "self-ping",
+                Element.of("ping", "urn:xmpp:ping").build()));
+        pass(Duration.ofSeconds(9));
+        alice.expectNothing();
+
+        pass(Duration.ofSeconds(2));
+        assertEquals(2, alice.inbox.size());
+        alice.expectError(
+                StanzaError.Condition.RECIPIENT_UNAVAILABLE, OCCUPANT.bare().toString());
+        alice.expectError(StanzaError.Condition.REMOTE_SERVER_TIMEOUT, OCCUPANT.toString());
+
+        pass(Duration.ofSeconds(90));
+        cluster.node(1).component("cb1").expectMessage("meanwhile");
+        alice.expectNothing();
+    }
+
+    @Test
+    @Tag("slow")
+    void theAbsenceOfItsNodeExtendsTheGracePeriodByTwiceItsLength() throws Exception {
+        beginCall(cluster.node(2));
+        endConnection(Cause.DRAIN);
+        pass(Duration.ofSeconds(8));
+        TestCluster.await(new DrainingNodes(leaving.tables).remove(leaving.id));
+
+        pass(GRACE.plusSeconds(2 * 8 - 1));
+        alice.expectNothing();
+        pass(Duration.ofSeconds(4));
+        alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
+    }
+
+    @Test
+    @Tag("slow")
+    void aBridgeWithoutAGracePeriodIsWithdrawnAtOnce() throws Exception {
+        beginCall(cluster.node(2));
+        TestCluster.await(leaving.callBridges.setGracePeriod("cb1", Duration.ZERO));
+
+        endConnection(Cause.DRAIN);
+
+        assertEquals(1, alice.inbox.size());
+        alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
     }
 
     @Test
@@ -183,7 +257,7 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         String id = alice.enable(true, 0);
         endConnection(Cause.DRAIN);
         resumeAlice(cluster.addNode(), id);
-        pass(Duration.ofSeconds(9));
+        pass(GRACE.minusSeconds(1));
         alice.expectNothing();
         pass(Duration.ofSeconds(2));
         alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
@@ -201,7 +275,7 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     @Tag("slow")
-    void timeWithoutAQuorumDoesNotCount(int nodes) throws Exception {
+    void anOutageExtendsTheGracePeriodByTwiceItsLength(int nodes) throws Exception {
         cluster.close();
         cluster = new TestCluster(nodes).withReplication();
         leaving = cluster.node(0);
@@ -214,21 +288,9 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
             node.recover();
         }
         resumeAlice(cluster.node(nodes - 1), id);
-        pass(Duration.ofSeconds(9));
+        pass(GRACE.plusSeconds(2 * 12 - 2));
         alice.expectNothing();
-        pass(Duration.ofSeconds(2));
+        pass(Duration.ofSeconds(4));
         alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
-    }
-
-    @Test
-    @Tag("slow")
-    void aDrainedNodeOfThePreviousReleaseBeginsTheGracePeriodToo() throws Exception {
-        beginCall(cluster.node(2));
-        cluster.node(2).maxLevel = Cluster.LEVEL_COMPONENT_GRACE - 1;
-        TestCluster.await(new DrainingNodes(leaving.tables).add(leaving.id, Instant.EPOCH));
-        TestCluster.await(
-                leaving.directory.detach(OCCUPANT.domain(), bridge.endpoint().id()));
-        pass(Duration.ofSeconds(9));
-        alice.expectNothing();
     }
 }

@@ -111,7 +111,8 @@ final class BridgeHandoverTest extends BridgeHandoverFixture {
         setHandover(false);
         takeOver("second");
         assertEquals(List.of("alice unavailable", "bob unavailable"), sorted(received(bob)));
-        assertEquals(List.of(), atBridge());
+        // The next instance may be the same program, which would still have them.
+        assertEquals(List.of("alice unavailable", "bob unavailable"), sorted(atBridge()));
     }
 
     @Test

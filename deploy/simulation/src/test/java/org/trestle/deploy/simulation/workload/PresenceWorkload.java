@@ -71,7 +71,7 @@ final class PresenceWorkload {
             new RejoinRule(component, this::everybody);
         }
         if (component instanceof Component plain) {
-            regulars.forEach(client -> new GraceRule(plain, client, client != sleeper));
+            regulars.forEach(client -> new GraceRule(plain, client));
         }
     }
 

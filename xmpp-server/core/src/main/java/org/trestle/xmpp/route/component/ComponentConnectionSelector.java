@@ -115,6 +115,11 @@ final class ComponentConnectionSelector {
         return awaited.contains(domain) || leases.hasLease(domain, Lease::isInUse);
     }
 
+    /** Returns whether a component has been away for so long that requests must not wait for the rest of its grace period. */
+    boolean isOverdue(String domain) {
+        return awaited.isOverdue(domain) && !leases.hasLease(domain, Lease::isInUse);
+    }
+
     /** Starts to wait for a component that has lost a connection. */
     void expectReconnect(String domain) {
         awaited.expectReconnect(domain);

@@ -3,6 +3,7 @@ package org.trestle.xmpp.route.component;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -17,8 +18,10 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.StateFullException;
+import org.trestle.protocol.jid.FullJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
+import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
@@ -27,9 +30,11 @@ import org.trestle.xmpp.custody.WaitingStanzas;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ReturnCause;
 import org.trestle.xmpp.endpoint.RoutingCharge;
 import org.trestle.xmpp.endpoint.SessionMemoryBudgets;
 import org.trestle.xmpp.handover.BridgeHandover;
+import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.pool.PoolDecision;
@@ -38,6 +43,7 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.QueueSequence;
 import org.trestle.xmpp.route.bus.QueueTicket;
 import org.trestle.xmpp.route.component.ComponentTransfers.Transfer;
+import org.trestle.xmpp.route.delivery.AwaitedComponents;
 import org.trestle.xmpp.route.delivery.OpenRequestTracker;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.session.ClientSession;
@@ -57,6 +63,10 @@ final class ComponentQueue {
 
     /** How long a connection that is no longer the active one may take to confirm its next stanza. */
     private static final int RECEIPT_TIMEOUT_SECONDS = 10;
+
+    /** Any other condition would tell a client that it is no longer in its room (XEP-0410 3.2). */
+    private static final StanzaError UNDECIDED =
+            StanzaError.of(StanzaError.Condition.REMOTE_SERVER_TIMEOUT, ReturnCause.NOT_CONNECTED_TEXT);
 
     /** What all queues of a node share. */
     record Services(
@@ -304,7 +314,11 @@ final class ComponentQueue {
 
     /** Returns the oldest unsent stanza, or discards it if the error is null. The result is always true. */
     private boolean refuseNext(@Nullable StanzaError error) {
-        Entry refused = unsent.remove();
+        refuse(unsent.remove(), error);
+        return true;
+    }
+
+    private void refuse(Entry refused, @Nullable StanzaError error) {
         QueueTicket ticket = release(refused, null);
         if (error == null) {
             ticket.release();
@@ -314,7 +328,33 @@ final class ComponentQueue {
                     task -> ComponentRouter.execute(loop, task),
                     qualified -> services.bounces.bounce(refused.envelope, qualified));
         }
-        return true;
+    }
+
+    /** Answers the requests and joins that have waited for long. The component may have died, and their senders are waiting. */
+    private void refuseOverdueRequests() {
+        long limit = services.timers.nanos() - AwaitedComponents.SHORT_WAIT.toNanos();
+        List<Entry> overdue = new ArrayList<>();
+        unsent.removeIf(each -> each.sinceNanos - limit <= 0
+                && expectsAnswer(each.envelope.stanza())
+                && !each.willBeResent()
+                && !each.isRevoked()
+                && overdue.add(each));
+        for (Entry each : overdue) {
+            services.connections.recordBounced(domain);
+            refuse(each, isSelfPing(each.envelope.stanza()) ? UNDECIDED : StanzaBouncer.COMPONENT_DISCONNECTED);
+        }
+    }
+
+    private static boolean expectsAnswer(Stanza stanza) {
+        return switch (stanza) {
+            case Iq iq -> iq.isRequest();
+            case Presence presence -> presence.type() == Presence.Type.AVAILABLE && Muc.expectsAnswer(presence);
+            case Message _ -> false;
+        };
+    }
+
+    private static boolean isSelfPing(Stanza stanza) {
+        return stanza.to() instanceof FullJid && stanza.content().hasChild("ping", "urn:xmpp:ping");
     }
 
     private boolean sendNext(Entry next, List<ComponentConnectionEntry> connections) {
@@ -469,6 +509,9 @@ final class ComponentQueue {
             }
         }
         advance();
+        if (!unsent.isEmpty() && services.connections.isOverdue(domain)) {
+            refuseOverdueRequests();
+        }
         if (hasUnreportedLoss && bytes < MAX_BYTES) {
             hasUnreportedLoss = false;
             add(

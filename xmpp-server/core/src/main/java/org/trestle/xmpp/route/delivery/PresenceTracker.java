@@ -12,6 +12,7 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.policy.SessionBudgets;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
@@ -59,7 +60,10 @@ public final class PresenceTracker {
         budget = new ResourceBudget(
                 SessionBudgets.PRESENCE_TRACKING, node.limits().memory().presence(), node.registry());
         index = new DeliveredPresenceIndex(maxEntries, budget);
-        senders = new PresenceSenders(node, new AwaitedComponents(), isRemote, isComponent);
+        DrainingNodes draining = new DrainingNodes(node.cluster().tables());
+        AwaitedComponents awaited = new AwaitedComponents(
+                node.gracePeriods(), each -> node.cluster().members().isServerUp(each) && !draining.contains(each));
+        senders = new PresenceSenders(node, awaited, isRemote, isComponent);
         recorder = new PresenceRecorder(index, senders, meters, from -> ends().announceEnd(from, true, null));
         refresher = new PresenceRefreshScheduler(senders, subscriptions, router);
         Consumer<Envelope> toComponent = departure -> unavailableSender.accept(null, departure);
@@ -74,7 +78,7 @@ public final class PresenceTracker {
                 meters,
                 toComponent);
         unlisted = new UnlistedPresence(senders, link, new DeliveredPresenceIndex(maxEntries, budget), departures);
-        sessions = new SessionPresenceTracker(index, senders, recorder, (session, unavailable) -> {
+        sessions = new SessionPresenceTracker(index, senders, recorder, router, (session, unavailable) -> {
             meters.announced();
             unavailableSender.accept(session, unavailable);
         });
@@ -237,6 +241,9 @@ public final class PresenceTracker {
             unlisted.tick();
             refresher.tick();
             ends.tick();
+            sessions.calls().tick();
+        } else {
+            senders.awaited().tickWithoutQuorum();
         }
     }
 

@@ -1,10 +1,10 @@
 package org.trestle.xmpp.route.delivery;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterSessionDirectory;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
@@ -14,7 +14,6 @@ import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.BridgeInstances;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.LeaseAddress;
-import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 
@@ -73,6 +72,7 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
             onComponentEnded(connection.domain());
         }
         components.shareWith(connection);
+        senders.node().timers().after(Duration.ZERO, sessions.calls()::reconcile);
     }
 
     /** Event loops read the directory without a lock, and must find either the last connection or its grace period. */
@@ -93,9 +93,7 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
         if (senders.isConnectedOrLeased(domain)) {
             return;
         }
-        if (getsGracePeriod(connection, cause)) {
-            senders.awaited().beginGracePeriod(domain, connection);
-        } else {
+        if (!(getsGracePeriod(connection, cause) && senders.awaited().beginGracePeriod(domain, connection))) {
             onComponentEnded(domain);
         }
     }
@@ -103,24 +101,16 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
     private boolean getsGracePeriod(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
         String session = ConnectorSessions.sessionOf(connection.domain(), connection.connection());
         ConnectorLeases leases = senders.node().delivery().leases();
-        return !leases.of(connection.domain(), session).wasHeldBy(session) && isEndedByCluster(connection, cause);
-    }
-
-    /** Until all nodes are upgraded, the log does not say who has closed a connection, and a drain is the best evidence. */
-    private boolean isEndedByCluster(ComponentConnectionEntry connection, ClusterSessionDirectory.Cause cause) {
-        Cluster cluster = senders.node().cluster();
-        return cause != ClusterSessionDirectory.Cause.CLOSED
-                || (cluster.level() < Cluster.LEVEL_COMPONENT_GRACE
-                        && new DrainingNodes(cluster.tables()).contains(connection.node()));
+        return !leases.of(connection.domain(), session).wasHeldBy(session)
+                && cause != ClusterSessionDirectory.Cause.CLOSED;
     }
 
     /** Awaits the components whose last connection was ended before this listener existed, perhaps with this node's previous process. */
     public void awaitDisconnectedComponents() {
         senders.node().cluster().directory().disconnectedComponents().forEach((domain, cause) -> {
+            senders.awaited().expectReconnect(domain);
             if (cause == ClusterSessionDirectory.Cause.CLOSED) {
-                senders.awaited().expectReconnect(domain); // The log does not say whether the connection has broken.
-            } else {
-                senders.awaited().beginGracePeriod(domain, null);
+                senders.awaited().onEnded(domain);
             }
         });
     }
@@ -143,6 +133,7 @@ public final class SenderEndListener implements ClusterSessionDirectory.Listener
     }
 
     private void onComponentEnded(String domain) {
+        senders.awaited().onEnded(domain);
         components.onComponentEnded(domain);
         BridgeHandover handover = senders.node().handover();
         withdrawPresence(

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.delivery;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -13,12 +14,15 @@ import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.handover.BridgeHandover;
 import org.trestle.xmpp.handover.BridgeInstances;
+import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.PresenceSenderIdentity;
 import org.trestle.xmpp.route.delivery.DeliveredPresenceIndex.Watcher;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.JoinedCalls;
 import org.trestle.xmpp.session.PresenceSender;
 
 /**
@@ -41,18 +45,23 @@ public final class SessionPresenceTracker {
         void correct(FullJid contact, Presence routed, ClientSession recipient);
     }
 
+    private static final String BRIDGE_GONE = "the call was ended, because the bridge had gone";
+    private static final String CALL_FORGOTTEN = "the call was ended, because the bridge had restarted without it";
+
     private final DeliveredPresenceIndex index;
     private final PresenceSenders senders;
     private final PresenceRecorder recorder;
     private final Endpoints endpoints;
     private final BridgeHandover handover;
     private final BiConsumer<Endpoint, Envelope> unavailableSender;
+    private final CallReconciler calls;
     private @Nullable Broadcasts broadcasts;
 
     SessionPresenceTracker(
             DeliveredPresenceIndex index,
             PresenceSenders senders,
             PresenceRecorder recorder,
+            StanzaRouter router,
             BiConsumer<Endpoint, Envelope> unavailableSender) {
         this.index = index;
         this.senders = senders;
@@ -60,6 +69,11 @@ public final class SessionPresenceTracker {
         this.endpoints = senders.node().endpoints();
         this.handover = senders.node().handover();
         this.unavailableSender = unavailableSender;
+        this.calls = new CallReconciler(senders.node(), router, this::removeFromCall);
+    }
+
+    CallReconciler calls() {
+        return calls;
     }
 
     public void setBroadcasts(Broadcasts broadcasts) {
@@ -171,6 +185,7 @@ public final class SessionPresenceTracker {
                 && mayBeOvertaken(routed, envelope, session)) {
             session.lifecycle().whenRestored(() -> broadcasts().correct(from, routed, session));
         }
+        calls.track(session);
         session.lifecycle().whenRestored(() -> handover.joins().onReceived(session, routed, envelope.senderSession()));
     }
 
@@ -192,9 +207,10 @@ public final class SessionPresenceTracker {
         if (endpoints.get(watcher.audience()) instanceof ClientSession session
                 && (removed == null || !broadcasts().announcesEndOf(removed, session))) {
             // The entry stays until the delivery, so that a session that moves meanwhile takes it along.
-            Presence unavailable = handover.withdrawalOf(from.jid(), from.session(), session, watcher.to());
-            Runnable send =
-                    () -> unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
+            String reason = BridgeInstances.isInstance(from.session())
+                    ? handover.reasonOfLoss(from.jid().domain())
+                    : BRIDGE_GONE;
+            Runnable send = () -> withdraw(from, session, reason);
             if (session.loop().inEventLoop()) {
                 // The caller may be restoring the session, which has already drained its buffer but cannot send yet.
                 session.lifecycle().whenRestored(send);
@@ -204,6 +220,35 @@ public final class SessionPresenceTracker {
         } else {
             index.remove(from, watcher);
         }
+    }
+
+    /** A room's libraries recognize a departure only by its MUC element, and the user's own by the status 110. Thread-safe. */
+    private void withdraw(PresenceSenderIdentity from, ClientSession session, String reason) {
+        Jid address = from.jid();
+        JoinedCalls joined = session.joinedCalls();
+        JoinedCalls.Join join = joined == null ? null : joined.inRoomOf(address);
+        Presence unavailable;
+        if ((join != null && join.occupant().equals(address))
+                || handover.joins().isConfirmedAs(session, address)) {
+            unavailable = Muc.removal(address, session.address(), reason);
+        } else if (join != null && address.resource() != null) {
+            unavailable = Muc.departure(address, session.address());
+        } else {
+            unavailable = Presence.of(Presence.Type.UNAVAILABLE, address, session.address());
+        }
+        unavailableSender.accept(session, new Envelope(unavailable, null, 0, from.session(), 0));
+    }
+
+    /** Withdraws a call that its bridge has forgotten. The user's own presence comes last. */
+    private void removeFromCall(ClientSession session, Jid occupant) {
+        List<PresenceSenderIdentity> others = new ArrayList<>();
+        index.forEach(session.audience(), (from, _) -> {
+            if (from.jid().bare().equals(occupant.bare()) && !from.jid().equals(occupant)) {
+                others.add(from);
+            }
+        });
+        others.forEach(from -> withdraw(from, session, CALL_FORGOTTEN));
+        withdraw(new PresenceSenderIdentity(occupant, ""), session, CALL_FORGOTTEN);
     }
 
     @Nullable
@@ -228,13 +273,22 @@ public final class SessionPresenceTracker {
     /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
         handover.joins().restore(session);
+        calls.track(session);
         for (PresenceSender each : known) {
-            track(new PresenceSenderIdentity(Jid.of(each.jid()), each.session()), session, null);
+            Jid from = Jid.of(each.jid());
+            // This node may have started during the grace period, and a snapshot of the log does not show that.
+            if (each.session().isEmpty()
+                    && senders.isComponent().test(from)
+                    && !senders.isConnectedOrLeased(from.domain())) {
+                senders.awaited().continueGracePeriod(from.domain());
+            }
+            track(new PresenceSenderIdentity(from, each.session()), session, null);
         }
     }
 
     public void onRemoved(ClientSession session) {
         index.removeAudience(session.audience());
         handover.joins().remove(session);
+        calls.forget(session);
     }
 }

@@ -278,6 +278,10 @@ public final class StanzaDispatcher implements SessionDelivery {
     }
 
     private void deliverInOrder(Endpoint endpoint, Stanza stanza, RecipientSelectionMode recipient, Envelope envelope) {
+        if (endpoint instanceof ClientSession session
+                && presenceTracker.sessions().calls().consumes(stanza, envelope, session)) {
+            return;
+        }
         Presence presence = stanza instanceof Presence given ? given : null;
         if (presence != null
                 && presence.type() == Presence.Type.AVAILABLE
