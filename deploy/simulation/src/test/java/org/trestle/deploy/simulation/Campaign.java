@@ -22,11 +22,13 @@ public final class Campaign {
     /** Matches the names of the themes whose seeds run. The other seeds are skipped. */
     private static final String THEMES = System.getProperty("trestle.themes", ".*");
 
-    private static final Class<? extends Simulator> RUNNER = Boolean.getBoolean("trestle.instances")
-            ? InstanceScenario.Runner.class
-            : Boolean.getBoolean("trestle.standbys")
-                    ? StandbyScenario.Runner.class
-                    : Boolean.getBoolean("trestle.pools") ? PoolScenario.Runner.class : Scenario.Runner.class;
+    private static final Class<? extends Simulator> RUNNER = Boolean.getBoolean("trestle.calls")
+            ? AgreementScenario.Runner.class
+            : Boolean.getBoolean("trestle.instances")
+                    ? InstanceScenario.Runner.class
+                    : Boolean.getBoolean("trestle.standbys")
+                            ? StandbyScenario.Runner.class
+                            : Boolean.getBoolean("trestle.pools") ? PoolScenario.Runner.class : Scenario.Runner.class;
 
     /** A campaign with this many seeds of all themes must reach every mechanism. */
     static final int MIN_SEEDS_FOR_MECHANISMS = 500;

@@ -83,6 +83,8 @@ class SimulationCampaignTest {
                 "NO_LEASE_FENCE",
                 "LEASE_FENCES_ACKNOWLEDGED",
                 "NO_LEASE_ERRORS",
+                "GRACE_PERIOD_.*",
+                "CALLS_NOT_RECONCILED",
                 "POOL_.*",
                 "STANDBY_NOT_CHECKED",
                 "UNREAD_MESSAGES_NOT_RETURNED"
@@ -128,7 +130,6 @@ class SimulationCampaignTest {
                     COMPONENT_NOT_AWAITED,
                     DEPARTURES_NOT_DERIVED,
                     NO_GRACE_PERIOD,
-                    GRACE_PERIOD_NEVER_ENDS,
                     DEPARTURE_FOLLOWS_JOIN,
                     RESUMPTION_AWAITS_COMPONENT,
                     OWED_DISCARDED_AT_END -> Theme.BRIDGE_FAILOVER;

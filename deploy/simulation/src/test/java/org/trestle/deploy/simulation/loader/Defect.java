@@ -146,6 +146,10 @@ public enum Defect {
     NO_GRACE_PERIOD("GraceRule: .* within"),
     /** A component's presence outlasts its grace period. */
     GRACE_PERIOD_NEVER_ENDS("GraceRule: .* after"),
+    /** The grace period ends before an ordinary library has connected again. */
+    GRACE_PERIOD_TOO_SHORT("ContinuityRule"),
+    /** A restarted bridge is not asked about its calls. */
+    CALLS_NOT_RECONCILED("AgreementRule"),
     /** A departure is announced to a component although its sender has joined again. */
     DEPARTURE_FOLLOWS_JOIN("RejoinRule"),
     /** A session keeps the contacts that were removed while it moved. */

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -213,8 +214,10 @@ public final class Patches {
                     "ComponentDepartureAnnouncer",
                     "recipientsOf",
                     session -> new HashSet<>()),
-            defect(Defect.NO_GRACE_PERIOD, "SenderEndListener", "isEndedByCluster", cause -> false),
+            defect(Defect.NO_GRACE_PERIOD, "SenderEndListener", "getsGracePeriod", cause -> false),
             defect(Defect.GRACE_PERIOD_NEVER_ENDS, "SenderEndListener", "tick", NOTHING),
+            defect(Defect.GRACE_PERIOD_TOO_SHORT, "ComponentNames", "gracePeriod", domain -> Duration.ofSeconds(10)),
+            defect(Defect.CALLS_NOT_RECONCILED, "CallReconciler", "isDue", join -> false),
             defect(Defect.DEPARTURE_FOLLOWS_JOIN, "ComponentPresenceTracker", "isAvailableAgain", to -> false),
             defect(Defect.REMOVED_CONTACTS_FORGOTTEN, "RecentContactChanges", "of", account -> List.of()),
             defect(Defect.OWN_CLOCK_BELIEVED, "ClusterClock", "recordTime", none -> Substitutes.now()),

@@ -76,8 +76,12 @@ abstract class StreamPeer extends Peer {
 
     private void connect() {
         if (!hasLoggedOut && !isAway && socket == null) {
-            connectTo(world.any(cluster.nodes()));
+            connectTo(nextNode());
         }
+    }
+
+    SimNode nextNode() {
+        return world.any(cluster.nodes());
     }
 
     /** Opens a connection. Only a peer that has been {@linkplain #start started} also checks it periodically. */
