@@ -12,9 +12,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
+import org.trestle.store.replica.StoreLimits;
 
 /** An upgrade shortens the life of no file, and a change of the messages' retention counts the files that it ends. */
 final class UploadRetentionTest {
@@ -37,6 +39,30 @@ final class UploadRetentionTest {
         tables.commit(new Change(List.of(limitsOfAnEarlierRelease(messageDays))));
 
         assertEquals(Duration.ofDays(fileDays), settings.policy().retention());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 0, 36500", "30, 90, 90", "30, 7, 30", "31, 0, 31", "7, 90, 7"})
+    void theFormerDefaultIsNoChoiceUnlessFilesWouldEndSooner(int storedDays, int messageDays, int fileDays) {
+        new StoreLimits(messageDays, 1, 1, 1, 1).save(tables);
+        byte[] policy = new VersionedEncoding(1).write(out -> {
+            out.writeBoolean(true);
+            out.writeUTF("https://files.example.com");
+            for (int i = 0; i < 3; i++) {
+                out.writeLong(1);
+            }
+            out.writeLong(Duration.ofDays(storedDays).toSeconds());
+        });
+        tables.commit(Change.of().put("upload-policy", "settings", policy).build());
+
+        assertEquals(Duration.ofDays(fileDays), settings.policy().retention());
+    }
+
+    @Test
+    void thirtyDaysCanBeChosen() {
+        settings.save(new UploadPolicy(true, "", 1, 1, 1, Duration.ofDays(30), false));
+
+        assertEquals(Duration.ofDays(30), settings.policy().retention());
     }
 
     @Test

@@ -31,6 +31,9 @@ public record UploadPolicy(
     public static final UploadPolicy DEFAULT =
             new UploadPolicy(true, "", (100L << 20) + 16, 1L << 30, 20L << 30, UNLIMITED, true);
 
+    /** Releases up to 1.6.0 stored this default with every other setting. */
+    private static final Duration FORMER_DEFAULT_RETENTION = Duration.ofDays(30);
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Returns the policy with the retention that it has while the store has these limits. */
@@ -65,22 +68,28 @@ public record UploadPolicy(
             out.writeLong(totalBytes);
             out.writeLong((followsMessages ? UNLIMITED : retention).toSeconds());
             // Old rows end here.
-            if (followsMessages) {
-                out.writeBoolean(true);
-            }
+            out.writeBoolean(followsMessages);
         });
     }
 
-    static UploadPolicy decode(byte[] value) {
-        return FORMAT.read(
-                value,
-                in -> new UploadPolicy(
-                        in.readBoolean(),
-                        in.readUTF(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        Duration.ofSeconds(in.readLong()),
-                        in.available() > 0 && in.readBoolean()));
+    /**
+     * Decodes a row, and applies the store's limits. The former default in an old row counts as no choice, unless the
+     * retention of messages would then delete files sooner.
+     */
+    static UploadPolicy decode(byte[] value, StoreLimits limits) {
+        return FORMAT.read(value, in -> {
+            boolean enabled = in.readBoolean();
+            String url = in.readUTF();
+            long fileBytes = in.readLong();
+            long accountBytes = in.readLong();
+            long totalBytes = in.readLong();
+            Duration retention = Duration.ofSeconds(in.readLong());
+            boolean followsMessages = in.available() > 0
+                    ? in.readBoolean()
+                    : retention.equals(FORMER_DEFAULT_RETENTION)
+                            && DEFAULT.under(limits).retention().compareTo(retention) >= 0;
+            return new UploadPolicy(enabled, url, fileBytes, accountBytes, totalBytes, retention, followsMessages)
+                    .under(limits);
+        });
     }
 }

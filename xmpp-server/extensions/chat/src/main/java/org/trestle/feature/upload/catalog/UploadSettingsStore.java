@@ -44,18 +44,23 @@ public final class UploadSettingsStore {
     }
 
     public UploadPolicy policy() {
+        return policyUnder(StoreLimits.of(tables));
+    }
+
+    /** Returns the policy that is in force while the store has these limits. */
+    public UploadPolicy policyUnder(StoreLimits limits) {
         Row row = tables.get(POLICY_TABLE, KEY);
-        return (row == null ? UploadPolicy.DEFAULT : UploadPolicy.decode(row.value())).under(StoreLimits.of(tables));
+        return row == null ? UploadPolicy.DEFAULT.under(limits) : UploadPolicy.decode(row.value(), limits);
     }
 
     /** Returns the policy that is in force after a write to the replicated tables, or null if it cannot change the policy. */
     public @Nullable UploadPolicy policyAfter(Change.Op write) {
         if (!write.table().equals(POLICY_TABLE) || !write.key().equals(KEY)) {
             StoreLimits limits = StoreLimits.after(write);
-            return limits == null ? null : policy().under(limits);
+            return limits == null ? null : policyUnder(limits);
         }
-        return (write.delete() ? UploadPolicy.DEFAULT : UploadPolicy.decode(write.value()))
-                .under(StoreLimits.of(tables));
+        StoreLimits limits = StoreLimits.of(tables);
+        return write.delete() ? UploadPolicy.DEFAULT.under(limits) : UploadPolicy.decode(write.value(), limits);
     }
 
     /** Returns the files that another policy would delete at once, and that the present one keeps. */
