@@ -10,6 +10,9 @@ public record ArchiveIdentifier(String owner, String name) {
     /** The name of the message archive of an account or room. */
     public static final String MESSAGES = "messages";
 
+    /** The name of the archive that holds the offline messages for which the replicated tables have no room. */
+    public static final String OFFLINE = "offline";
+
     public static ArchiveIdentifier messagesOf(String owner) {
         return new ArchiveIdentifier(owner, MESSAGES);
     }

@@ -8,7 +8,11 @@ import java.util.Set;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.text.Plurals;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.muc.store.BatchedRoomDeleter;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
@@ -36,6 +40,7 @@ import org.trestle.store.sqlite.StorageUsageTotals;
 /** The {@code xmpp store} commands, and the check of the store that {@code trestle doctor} runs. */
 public final class StoreCommands implements Subsystem {
     private static final String OFF = "off";
+    private static final String OFFLINE_MESSAGES = Accounts.DATA_TABLE_PREFIX + "offline";
     private static final int MAX_RETENTION_DAYS = 36_500;
     private static final int MAX_ARCHIVES_PER_OWNER = 100;
     static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
@@ -167,7 +172,7 @@ public final class StoreCommands implements Subsystem {
                     cluster,
                     request,
                     () -> (losesMessages ? lossUnder(store, limits) : DataLoss.NONE)
-                            .and(files.lossUnder(files.policy().under(limits), Instant.ofEpochMilli(store.now()))));
+                            .and(files.lossUnder(files.policyUnder(limits), Instant.ofEpochMilli(store.now()))));
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;
@@ -212,24 +217,39 @@ public final class StoreCommands implements Subsystem {
         Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         StoreWrite write = store.write();
         long messages = 0;
+        long waiting = cluster.tables().rows(OFFLINE_MESSAGES, owner + "/").size();
         // List all archives of this owner, instead of computing the archive's name. For a room, the name cannot be
         // computed from the JID alone.
         for (ArchiveIdentifier archive :
                 StoreVerifier.await(store.archivesAfter(new ArchiveIdentifier(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
             if (archive.owner().equals(owner)) {
-                messages += StoreVerifier.await(store.query(
+                long records = StoreVerifier.await(store.query(
                                 ArchiveQuery.of(archive).max(0).counted(true).build()))
                         .total();
-                write.trim(archive, Long.MAX_VALUE);
+                if (archive.name().equals(ArchiveIdentifier.OFFLINE)) {
+                    waiting += records;
+                } else {
+                    messages += records;
+                    write.trim(archive, Long.MAX_VALUE);
+                }
             }
         }
+        // The senders of offline messages have their acknowledgements, so those messages must still arrive.
+        String kept = waiting == 0
+                ? ""
+                : "; " + Plurals.count(waiting, "offline message stays", "offline messages stay")
+                        + " until the next login";
         if (messages == 0) {
-            return Confirmation.of(owner + " has no archived messages");
+            return Confirmation.of(owner + " has no archived messages" + kept);
         }
         DataLoss loss = DataLossGuard.confirm(
                 request, DataLoss.of(messages, "archived message of " + owner, "archived messages of " + owner));
+        // The history goes first, because a repeated command stops at an empty archive.
+        for (Change history : BatchedRoomDeleter.history(cluster.tables(), owner)) {
+            Await.done(cluster.tables().commit(history), Await.CHANGE_TIMEOUT);
+        }
         Await.appliedEverywhere(cluster, write.commit());
-        return Confirmation.of("deleted " + loss.describe());
+        return Confirmation.of("deleted " + loss.describe() + kept);
     }
 
     @Override

@@ -18,6 +18,8 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.imports.ArchivePager;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -121,6 +123,58 @@ final class StoreAdministrationTest extends StoreFixture {
         commands.erase(new ConsoleRequest(List.of(room.owner()), Map.of("--force", ""), null, true, null));
         assertEquals(List.of(), texts(0, room));
         assertEquals(List.of("kept"), texts(0, ALICE));
+    }
+
+    @Test
+    void anErasureKeepsAndCountsTheMessagesThatWait() throws Exception {
+        start(1);
+        chat("archived");
+        ArchiveIdentifier waiting = new ArchiveIdentifier(ALICE.owner(), ArchiveIdentifier.OFFLINE);
+        await(store(0).write()
+                .append(List.of(new ArchiveEntry(waiting, "")), bytes("on disk"))
+                .commit());
+        await(cluster.node(0)
+                .tables
+                .commit(Change.of()
+                        .put("of-account.offline", ALICE.owner() + "/1", bytes("in a table"))
+                        .build()));
+
+        String result = erase(ALICE.owner());
+
+        assertTrue(
+                result.contains("deleted 1 archived message of " + ALICE.owner() + "; 2 offline messages stay"),
+                result);
+        assertEquals(List.of(), texts(0, ALICE));
+        assertEquals(List.of("on disk"), texts(0, waiting));
+    }
+
+    @Test
+    void anErasedRoomSendsNoHistory() throws Exception {
+        start(1);
+        ArchiveIdentifier room = new ArchiveIdentifier("a@rooms.example.org", "room 1");
+        await(store(0).write()
+                .append(List.of(new ArchiveEntry(room, "")), bytes("minutes"))
+                .commit());
+        await(cluster.node(0)
+                .tables
+                .commit(Change.of()
+                        .put("room-events", room.owner() + "/1", bytes("minutes"))
+                        .put("room-events", "b@rooms.example.org/1", bytes("kept"))
+                        .build()));
+
+        erase(room.owner());
+
+        assertEquals(
+                List.of("b@rooms.example.org/1"),
+                cluster.node(0).tables.rows("room-events").stream()
+                        .map(Row::key)
+                        .toList());
+    }
+
+    private String erase(String owner) throws ConsoleException {
+        return new StoreCommands(cluster.node(0).cluster, store(0), () -> 0)
+                .erase(new ConsoleRequest(List.of(owner), Map.of("--force", ""), null, true, null))
+                .toString();
     }
 
     /** Leaves a node with a gap that it cannot fill yet. */

@@ -34,8 +34,6 @@ import org.trestle.store.StoreWrite;
 final class OfflineOverflowStore {
     static final String MARKERS = Accounts.DATA_TABLE_PREFIX + "offline-overflow";
 
-    private static final String ARCHIVE = "offline";
-
     /** A client confirms each page before it gets the next one. */
     private static final int PAGE_MESSAGES = 200;
 
@@ -58,7 +56,7 @@ final class OfflineOverflowStore {
     }
 
     private static ArchiveIdentifier archive(String account) {
-        return new ArchiveIdentifier(account, ARCHIVE);
+        return new ArchiveIdentifier(account, ArchiveIdentifier.OFFLINE);
     }
 
     boolean isEnabled() {

@@ -53,14 +53,30 @@ public final class BatchedRoomDeleter {
     }
 
     private static List<Row> readDependentRows(Tables tables, String room) {
-        List<Row> rows = new ArrayList<>(tables.rows(RoomStore.EVENTS, room + "/"));
-        rows.removeIf(row -> RoomStore.isTransient(row.key()));
+        List<Row> rows = historyRows(tables, room);
         for (String table : tables.names()) {
             if (table.startsWith(RoomStore.TABLE_PREFIX)) {
                 rows.addAll(rows(tables, table, room));
             }
         }
         return rows;
+    }
+
+    private static List<Row> historyRows(Tables tables, String room) {
+        List<Row> rows = new ArrayList<>(tables.rows(RoomStore.EVENTS, room + "/"));
+        rows.removeIf(row -> RoomStore.isTransient(row.key()));
+        return rows;
+    }
+
+    /** Returns the changes that delete the history which a room sends on joining. */
+    public static List<Change> history(Tables tables, String room) {
+        List<Change> changes = new ArrayList<>();
+        for (List<Row> left = historyRows(tables, room); !left.isEmpty(); ) {
+            Change.Builder change = Change.of();
+            left = left.subList(deleteRows(change, left), left.size());
+            changes.add(change.build());
+        }
+        return changes;
     }
 
     /** Returns the rows of one room in one table. */
