@@ -71,6 +71,7 @@ final class ArchitectureTest {
             "ClusterRelayRegistry.announce",
             "FutureDateRepair.step",
             "DomainWorker.run",
+            "LinkTracker.isLeader",
             "PostgresArchiveStorage.work",
             "RoutingAndSessionWiring.fencedError",
             "SessionReplicator.checkQuorum",

@@ -49,6 +49,7 @@ import org.trestle.feature.turn.TurnCapability;
 import org.trestle.feature.upload.UploadCapability;
 import org.trestle.migration.MigrationCapability;
 import org.trestle.operations.backup.BackupCapability;
+import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
 import org.trestle.operations.bridges.CallBridgeCapability;
 import org.trestle.operations.certificates.CertificateCapability;
@@ -200,7 +201,11 @@ public final class Capabilities {
                     (node, core) -> core.services.edges.parts(core.identities, core.services.resolver)),
             capability(
                     UploadCapability.DECLARATION,
-                    (node, core) -> UploadCapability.parts(node, () -> CallsCapability.guestUrl(node))),
+                    (node, core) -> UploadCapability.parts(
+                            node,
+                            core.runtime.store,
+                            new UnfinishedRestoreAlarms(node.cluster())::isUnfinished,
+                            () -> CallsCapability.guestUrl(node))),
             capability(SocksCapability.DECLARATION, (node, core) -> SocksCapability.proxy(node)),
             capability(
                     SyslogCapability.DECLARATION,

@@ -13,6 +13,7 @@ import org.trestle.feature.upload.UploadDiagnostics;
 import org.trestle.feature.upload.UploadService;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
+import org.trestle.feature.upload.links.LinkTracker;
 import org.trestle.store.blob.DiskBlobStore;
 
 /** The uploads of a {@link FakeNode}. A directory takes the place of every bucket. */
@@ -28,7 +29,16 @@ final class FakeFileTransfer {
                     () -> "https://xmpp1.example.com:8443",
                     new FrozenTimers(),
                     new SimpleMeterRegistry());
-            return new UploadCapability.Parts(service, new UploadDiagnostics("xmpp1", service));
+            return new UploadCapability.Parts(
+                    service,
+                    new UploadDiagnostics("xmpp1", service),
+                    new LinkTracker(
+                            cluster,
+                            FakeStore.store(cluster),
+                            new UploadStore(cluster.tables()),
+                            () -> false,
+                            new FrozenTimers(),
+                            new SimpleMeterRegistry()));
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

@@ -100,6 +100,8 @@ final class ReusedAccountNameTest {
         declared.stream()
                 .filter(table -> table.startsWith(Accounts.DATA_TABLE_PREFIX))
                 .filter(table -> node.tables.get(table, SAM) == null)
+                // Files outlast their account, and LinkTrackerTest checks that a namesake has no right to them.
+                .filter(table -> !table.equals(Accounts.UPLOADS_TABLE))
                 .forEach(table -> own.put(table, SAM + "/row", new byte[1]));
         await(node.tables.commit(own.build()));
         assertTrue(tablesThatName(SAM).containsAll(names("users settings spaces rooms of-room.groups")));

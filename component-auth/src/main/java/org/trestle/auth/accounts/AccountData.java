@@ -40,13 +40,17 @@ final class AccountData {
     List<Row> of(String jid) {
         List<Row> rows = new ArrayList<>();
         for (String table : tables.names()) {
-            if (table.startsWith(Accounts.DATA_TABLE_PREFIX) && !table.equals(AccountStatus.TABLE)) {
+            if (endsWithAccount(table) && !table.equals(AccountStatus.TABLE)) {
                 add(rows, tables.get(table, jid));
                 rows.addAll(tables.rows(table, jid + "/"));
             }
         }
         add(rows, tables.get(AccountStatus.TABLE, jid));
         return rows;
+    }
+
+    private static boolean endsWithAccount(String table) {
+        return table.startsWith(Accounts.DATA_TABLE_PREFIX) && !table.equals(Accounts.UPLOADS_TABLE);
     }
 
     private static void add(List<Row> rows, @Nullable Row row) {
@@ -91,9 +95,9 @@ final class AccountData {
             return CompletableFuture.completedFuture(0);
         }
         for (String table : tables.names()) {
-            if (table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
+            if (endsWithAccount(table)) {
                 for (Row row : tables.rows(table)) {
-                    // An owner without a localpart is a gateway. Its uploads stay until they expire.
+                    // An owner without a localpart is a gateway.
                     if (account(row).contains("@")
                             && tables.get(ReplicatedAccountStore.TABLE, account(row)) == null
                             && !PubSubNodeHolders.contains(account(row))) {

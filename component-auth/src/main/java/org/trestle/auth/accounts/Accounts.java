@@ -23,6 +23,9 @@ public interface Accounts {
      */
     String DATA_TABLE_PREFIX = "of-account.";
 
+    /** The one such table whose rows outlast their account, because the messages of others may link the files. */
+    String UPLOADS_TABLE = DATA_TABLE_PREFIX + "uploads";
+
     /** Adds an account. Fails if it exists, or if the JID or the password is invalid. */
     CompletionStage<Account> add(String jid, String password, boolean admin);
 

@@ -11,6 +11,12 @@ import org.trestle.cluster.api.ListenerRegistration;
  */
 public interface Store extends StoreReader {
 
+    /**
+     * The owner of the keyed records that index the links to uploaded files. They can be rebuilt from the other records, so backups
+     * and totals omit them. No JID has this form.
+     */
+    String LINK_INDEX_OWNER = "/upload-links";
+
     /** Starts a write. */
     StoreWrite write();
 

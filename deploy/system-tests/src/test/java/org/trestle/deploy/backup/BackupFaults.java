@@ -180,6 +180,7 @@ public final class BackupFaults {
 
     /** Deletes the account, so that a long run does not accumulate data. */
     public void finish() throws IOException {
+        cluster.node(1).command("xmpp", "upload", "del", jid(), "--force");
         cluster.node(1).command("xmpp", "user", "del", jid());
         ProcessCluster.delete(directory);
     }

@@ -265,6 +265,8 @@ final class FileTransferIT {
         assertServed(duringOutage, 2);
         assertTrue(cluster.node(1).command("xmpp", "alarms").contains("S3 storage is unavailable"));
         cluster.node(1).command("xmpp", "user", "del", ANN);
+        assertServed(duringOutage, 2); // An encrypted message may link it.
+        cluster.node(1).command("xmpp", "upload", "del", ANN, "--force");
         assertEquals(404, request(2, "GET", duringOutage).getResponseCode());
         Await.untilTrue(
                 Await.TIMEOUT,

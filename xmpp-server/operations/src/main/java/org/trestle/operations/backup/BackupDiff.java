@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.feature.upload.catalog.DeletedAccountUploads;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -134,7 +135,7 @@ final class BackupDiff {
             if (!Arrays.equals(here.value(), saved.value())
                     && (!isPreserved(saved.table())
                             || restoredAccounts.contains(BackupTables.owner(saved.table(), saved.key())))) {
-                put(saved);
+                put(isKeptUpload(saved) ? DeletedAccountUploads.withSavedOwner(here, saved) : saved);
             }
             here = next(rows);
         }
@@ -151,6 +152,11 @@ final class BackupDiff {
         return running && BackupTables.isPreservedOnRollback(now.catalog(), table);
     }
 
+    /** Uploads outlast their account, so an account that a rollback brings back may have some already. */
+    private boolean isKeptUpload(Row row) {
+        return running && row.table().equals(BackupTables.UPLOADS);
+    }
+
     /** Handles a row that exists now but is not in the backup. */
     private void missing(Row row) throws ConsoleException, IOException {
         String owner = BackupTables.owner(row);
@@ -158,7 +164,9 @@ final class BackupDiff {
             (running && guests.test(owner) ? keptAccounts : deletedAccounts).add(owner);
         }
         if (!keptAccounts.contains(owner)
-                && (!isPreserved(row.table()) || deletedAccounts.contains(owner) || restoredAccounts.contains(owner))) {
+                && (!isPreserved(row.table())
+                        || deletedAccounts.contains(owner)
+                        || (restoredAccounts.contains(owner) && !isKeptUpload(row)))) {
             sink.accept(new Change.Op(row.table(), row.key(), new byte[0], true, Change.ANY));
             if (running && BackupTables.holdsNames(row.table())) {
                 sink.accept(DeletedAccountTombstones.tombstone(row.key()));
@@ -172,7 +180,10 @@ final class BackupDiff {
         if (running && saved.table().equals(BackupTables.ACCOUNTS)) {
             restoredAccounts.add(owner);
         }
-        // An owner without a localpart is a gateway. Its deleted uploads stay deleted, like those of an existing
+        if (isKeptUpload(saved) && !restoredAccounts.contains(owner)) {
+            return;
+        }
+        // An owner without a localpart is a gateway. Its deleted rows stay deleted, like those of an existing
         // account, and so does a node without a creator. A pool that returns gets its addresses back.
         if (!isPreserved(saved.table())
                 || (owner.contains("@")

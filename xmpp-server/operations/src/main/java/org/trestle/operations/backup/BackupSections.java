@@ -117,6 +117,14 @@ final class BackupSections {
         return restore(file, sections, owners);
     }
 
+    /** Like {@link #restore(BackupFile, Predicate)}, for one section. */
+    List<String> restore(BackupFile file, String name, Predicate<String> owners) throws ConsoleException, IOException {
+        return restore(
+                file,
+                sections.stream().filter(section -> section.name().equals(name)).toList(),
+                owners);
+    }
+
     /** Restores the data that the nodes which were restored before this one had no space for. */
     List<String> restoreOnJoin(BackupFile file) throws ConsoleException, IOException {
         return restore(

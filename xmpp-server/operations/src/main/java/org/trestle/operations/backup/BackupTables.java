@@ -15,7 +15,7 @@ final class BackupTables {
     /** The tables of offline messages and of the records of uploaded files. */
     static final String OFFLINE_MESSAGES = Accounts.DATA_TABLE_PREFIX + "offline";
 
-    static final String UPLOADS = Accounts.DATA_TABLE_PREFIX + "uploads";
+    static final String UPLOADS = Accounts.UPLOADS_TABLE;
 
     /**
      * The table that indexes pubsub nodes. In this table, the owning account is named in a row's value rather than in

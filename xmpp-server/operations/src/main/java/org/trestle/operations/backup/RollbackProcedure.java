@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -18,6 +19,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.feature.upload.UploadBackup;
+import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandFileResult;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -265,11 +268,23 @@ final class RollbackProcedure {
         List<String> names = new ArrayList<>(preview.restoredAccounts());
         for (String account : preview.replacedAccounts()) {
             hasChanged = true;
+            deleteUploads(account);
             Await.done(accounts.del(account), Await.CHANGE_TIMEOUT);
             names.add(account);
         }
         for (List<String> batch : Lists.partition(names, NAMES_PER_CLEANUP)) {
             Await.done(deletedNames.prepare(batch), CLEANUP_TIMEOUT);
+        }
+    }
+
+    /** The preview has named these files, which would otherwise outlast their account. */
+    private void deleteUploads(String account) throws ConsoleException {
+        try (UploadStore uploads = new UploadStore(cluster.tables())) {
+            Await.done(
+                    uploads.delete(uploads.of(account)
+                            .filter(upload -> upload.usage().isOwned())
+                            .toList()),
+                    CLEANUP_TIMEOUT);
         }
     }
 
@@ -302,8 +317,12 @@ final class RollbackProcedure {
         hasChanged = true;
         request.progress("restoring archives, profiles and uploaded files");
         // An account that is deleted meanwhile loses its mark, so a new account of that name gets none of its data.
-        List<String> missing =
-                snapshots.sections().restore(file, owner -> pending.contains(owner) && progress.isPending(owner));
+        Predicate<String> returning = owner -> pending.contains(owner) && progress.isPending(owner);
+        List<String> missing = new ArrayList<>(snapshots.sections().restore(file, returning));
+        Set<String> uploaders = LinkedUploadRestorer.restoreRecords(cluster.tables(), file, returning);
+        if (!uploaders.isEmpty()) {
+            missing.addAll(snapshots.sections().restore(file, UploadBackup.NAME, uploaders::contains));
+        }
         progress.finishRollback(backup);
         return missing;
     }

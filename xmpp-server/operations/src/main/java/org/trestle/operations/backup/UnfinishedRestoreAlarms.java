@@ -48,6 +48,11 @@ public final class UnfinishedRestoreAlarms implements AlarmTracker.Source {
                 .toList();
     }
 
+    /** Returns whether stored data may be missing, because a restore or a rollback is running or was interrupted. */
+    public boolean isUnfinished() {
+        return !unfinished().isEmpty();
+    }
+
     /** Describes what a new backup lacks, because a restore or a rollback is running or was interrupted. */
     List<String> missingItems() {
         return unfinished().stream().map(Unfinished::missingItem).toList();

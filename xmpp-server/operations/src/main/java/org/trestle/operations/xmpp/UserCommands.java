@@ -137,18 +137,28 @@ public final class UserCommands {
     /** Reports the loss, but requires no {@code --force}, because provisioning scripts of every release run it so. */
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
         DataLoss loss;
+        String kept = "";
         try {
             String jid = CredentialNormalizer.bareJid(request.argument(0));
-            loss = store.storedDataOf(jid)
-                    .and(UploadStore.lossOf(cluster.tables().rows(UploadStore.TABLE, jid + "/").stream()
-                            .flatMap(row -> Stream.ofNullable(UploadStore.decode(row)))));
+            kept = describeKeptFiles(jid);
+            loss = store.storedDataOf(jid);
         } catch (ConsoleException | IllegalArgumentException unknown) {
             // The deletion reports an invalid JID, and must also work while the store cannot be read.
             loss = DataLoss.NONE;
         }
         Await.appliedEverywhere(cluster, accounts.del(request.argument(0)));
-        return Confirmation.of(
-                "user " + request.argument(0) + " deleted" + (loss.isEmpty() ? "" : ", with " + loss.describe()));
+        return Confirmation.of("user " + request.argument(0) + " deleted"
+                + (loss.isEmpty() ? "" : ", with " + loss.describe()) + kept);
+    }
+
+    private String describeKeptFiles(String jid) {
+        DataLoss files = UploadStore.lossOf(cluster.tables().rows(UploadStore.TABLE, jid + "/").stream()
+                .flatMap(row -> Stream.ofNullable(UploadStore.decode(row))));
+        return files.isEmpty()
+                ? ""
+                : ". Of " + files.describe()
+                        + ", those stay that the messages of others may link, including encrypted ones; \"xmpp upload del "
+                        + jid + "\" deletes them all";
     }
 
     private UserImportResult importAll(ConsoleRequest request, boolean passwords) throws ConsoleException, IOException {

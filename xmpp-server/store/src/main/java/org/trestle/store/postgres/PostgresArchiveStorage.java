@@ -119,6 +119,11 @@ public final class PostgresArchiveStorage implements ExternalArchiveStorage, Aut
     }
 
     @Override
+    public long evictedThrough() {
+        return ArchiveEvictionWatermark.of(tables).sequence();
+    }
+
+    @Override
     public boolean needsDeletions() {
         return isConfigured() && (lastFailure.get() != null || shipped < 0);
     }

@@ -27,6 +27,9 @@ public interface ExternalArchiveStorage {
      */
     boolean needsDeletions();
 
+    /** Returns the highest sequence number of a record that may exist only in the external database, or 0. */
+    long evictedThrough();
+
     /**
      * Lists up to {@code max} archives whose names sort after {@code after}.
      *
@@ -63,6 +66,11 @@ public interface ExternalArchiveStorage {
         @Override
         public CompletionStage<LimitExcess> excess(long before, long maxArchiveBytes, LimitExcess local) {
             return CompletableFuture.completedFuture(local);
+        }
+
+        @Override
+        public long evictedThrough() {
+            return 0;
         }
 
         @Override

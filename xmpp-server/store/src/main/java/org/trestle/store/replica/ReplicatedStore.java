@@ -127,6 +127,11 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return tier;
     }
 
+    /** Returns the highest sequence number of a record that may have left the nodes' disks, or 0. */
+    public long evictedThrough() {
+        return tier.evictedThrough();
+    }
+
     /** Returns the names of the archives after the given one, ordered by owner and name, including evicted ones. */
     public CompletionStage<List<ArchiveIdentifier>> archivesAfter(ArchiveIdentifier after, int max) {
         return locally(copy -> copy.completeEngine().archivesAfter(after, max), List.<ArchiveIdentifier>of())

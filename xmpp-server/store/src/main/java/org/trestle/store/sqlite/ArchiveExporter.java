@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.trestle.store.ArchivePage;
+import org.trestle.store.Store;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.RecordIds;
@@ -84,7 +85,8 @@ public final class ArchiveExporter {
         List<Written> rows = new ArrayList<>();
         long[] bytes = {0};
         database.visit(
-                "SELECT " + StoreOperationRowReader.COLUMNS + ", owner FROM keyed WHERE owner > ? ORDER BY owner, key",
+                "SELECT " + StoreOperationRowReader.COLUMNS
+                        + ", owner FROM keyed WHERE owner > ? AND owner <> ? ORDER BY owner, key",
                 row -> {
                     String next = row.getString(5);
                     boolean isFull = rows.size() >= MAX_PAGE_RECORDS || bytes[0] >= ArchivePage.MAX_BYTES;
@@ -99,7 +101,8 @@ public final class ArchiveExporter {
                     bytes[0] += stored.body().length;
                     return rows.add(new Written(stored.sequence(), put));
                 },
-                owner);
+                owner,
+                Store.LINK_INDEX_OWNER);
         Map<String, List<Written>> byOwner = rows.stream()
                 .collect(Collectors.groupingBy(row -> row.put().owner(), LinkedHashMap::new, Collectors.toList()));
         return byOwner.values().stream()

@@ -3,6 +3,7 @@ package org.trestle.store.sqlite;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.store.Store;
 
 /**
  * What a replica should contain when a salvage begins, from which the loss is computed afterwards.
@@ -49,7 +50,10 @@ public record SalvageBaseline(long head, StorageUsageTotals listed, List<Sequenc
                         listed.archiveRecords()
                                 - countListed(
                                         database, "entries JOIN archives ON archive = id WHERE detached = 0 AND")),
-                Math.max(0, listed.keyedRecords() - countListed(database, "keyed WHERE")),
+                Math.max(
+                        0,
+                        listed.keyedRecords()
+                                - countListed(database, "keyed WHERE owner <> '" + Store.LINK_INDEX_OWNER + "' AND")),
                 missed);
     }
 

@@ -10,6 +10,7 @@ import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyValueQuery;
 import org.trestle.store.KeyValueQueryResult;
+import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.RecordIds;
@@ -399,10 +400,12 @@ public final class SqliteEngine implements AutoCloseable {
         String filter = owner == null ? "?1 = ''" : "owner = ?1";
         StorageUsageTotals totals = database.first(
                 "SELECT * FROM (SELECT count(*), sum(records), sum(bytes) FROM archives WHERE detached = 0 AND "
-                        + filter + "), (SELECT sum(records), sum(bytes) FROM owners WHERE " + filter + ")",
+                        + filter + "), (SELECT sum(records), sum(bytes) FROM owners WHERE owner <> ?2 AND " + filter
+                        + ")",
                 row -> new StorageUsageTotals(
                         row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), row.getLong(5)),
-                owner == null ? "" : owner);
+                owner == null ? "" : owner,
+                Store.LINK_INDEX_OWNER);
         return totals == null ? StorageUsageTotals.NONE : totals;
     }
 

@@ -19,6 +19,7 @@ import org.trestle.feature.pubsub.store.DeletedAccountPubSubCleaner;
 import org.trestle.feature.pubsub.store.PubSubStore;
 import org.trestle.feature.roster.SubscriptionCleaner;
 import org.trestle.feature.spam.CorrespondentCleaner;
+import org.trestle.feature.upload.catalog.DeletedAccountUploads;
 import org.trestle.store.Store;
 import org.trestle.xmpp.policy.BridgeGuestStore;
 import org.trestle.xmpp.policy.OpenedAddressStore;
@@ -62,7 +63,8 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                         new CorrespondentCleaner(tables, executor),
                         new SubscriptionCleaner(tables, executor)::removeDeleted,
                         new DeletedAccountPubSubCleaner(new PubSubStore(cluster, store, timers), executor),
-                        new StoredDataCleaner(tables, store)));
+                        new StoredDataCleaner(tables, store),
+                        new DeletedAccountUploads(tables)));
         this.task = new ClusterTask(
                 cluster,
                 timers,

@@ -20,6 +20,8 @@ import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
+import org.trestle.feature.upload.links.LinkCursor;
+import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.shell.ConsoleException;
@@ -32,6 +34,8 @@ import org.trestle.store.blob.ChecksumException;
  * reported as missing.
  */
 public final class UploadBackup implements BackupSection {
+    public static final String NAME = "uploadedFiles";
+
     private static final int PIECE_BYTES = 512 << 10;
 
     private final UploadService uploads;
@@ -42,7 +46,7 @@ public final class UploadBackup implements BackupSection {
 
     @Override
     public String name() {
-        return "uploadedFiles";
+        return NAME;
     }
 
     /** Most uploads are pictures or encrypted files. */
@@ -154,6 +158,8 @@ public final class UploadBackup implements BackupSection {
 
     @Override
     public List<String> restore(EntryReader in, Predicate<String> owners) throws IOException, ConsoleException {
+        // Messages that were indexed while these files did not exist may link them.
+        Await.done(LinkCursor.reset(uploads.cluster.tables()), Await.CHANGE_TIMEOUT);
         return new UploadRestorer(uploads, in).run(owners);
     }
 
@@ -167,7 +173,9 @@ public final class UploadBackup implements BackupSection {
     @Override
     public DataLoss dataOf(@Nullable Set<String> owners) {
         return DataLoss.of(
-                files().filter(upload -> owners == null || owners.contains(upload.account()))
+                files().filter(upload -> owners == null
+                                || (owners.contains(upload.account())
+                                        && upload.usage().isOwned()))
                         .count(),
                 "uploaded file",
                 "uploaded files");

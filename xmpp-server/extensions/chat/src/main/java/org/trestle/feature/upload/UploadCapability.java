@@ -6,6 +6,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +18,10 @@ import org.trestle.admin.capability.StoredSecret;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.http.UploadRoute;
+import org.trestle.feature.upload.links.LinkTracker;
 import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.store.replica.ReplicatedStore;
 
 /** Registers HTTP upload (XEP-0363) with the node. */
 public final class UploadCapability {
@@ -67,10 +70,15 @@ public final class UploadCapability {
 
     private UploadCapability() {}
 
-    public record Parts(UploadService uploads, UploadDiagnostics diagnostics) {}
+    public record Parts(UploadService uploads, UploadDiagnostics diagnostics, LinkTracker links) {}
 
-    /** @param guestUrl supplies the URL that an operator has set for guests, or null */
-    public static Parts parts(NodeContext node, Supplier<@Nullable String> guestUrl) throws IOException {
+    /**
+     * @param isRestoring whether a restore or a rollback is unfinished
+     * @param guestUrl supplies the URL that an operator has set for guests, or null
+     */
+    public static Parts parts(
+            NodeContext node, ReplicatedStore store, BooleanSupplier isRestoring, Supplier<@Nullable String> guestUrl)
+            throws IOException {
         Path data = node.config().data();
         UploadService uploads = new UploadService(
                 node.cluster(),
@@ -79,13 +87,18 @@ public final class UploadCapability {
                 () -> linkOrigin(guestUrl.get(), node),
                 node.timers(),
                 node.metrics());
-        return new Parts(uploads, new UploadDiagnostics(node.config().node().name(), uploads));
+        return new Parts(
+                uploads,
+                new UploadDiagnostics(node.config().node().name(), uploads),
+                new LinkTracker(node.cluster(), store, uploads.store, isRestoring, node.timers(), node.metrics()));
     }
 
     private static void install(NodeContext node, Parts parts) {
         UploadService uploads = parts.uploads();
         NodeHooks hooks = node.hooks();
         hooks.parts().provide(UploadService.class, uploads);
+        hooks.closeWithNode("the links to uploaded files", parts.links());
+        parts.links().start();
         hooks.addRoute(uploads.route());
         hooks.addAlarms(parts.diagnostics());
         hooks.addBackupSection(new UploadBackup(uploads));

@@ -44,6 +44,9 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
  * Thread-safe.
  */
 public final class RoomArchive {
+    /** The start of the name of every room's archive. */
+    public static final String NAME_PREFIX = "room ";
+
     /**
      * The largest message that is broadcast and archived by a single log command. The command contains the message
      * twice, as a room event and as an archive record, so a larger message is archived by a separate command.
@@ -85,7 +88,7 @@ public final class RoomArchive {
      * address gets a separate archive.
      */
     public static ArchiveIdentifier nameOf(String address, Room room) {
-        return new ArchiveIdentifier(address, "room " + room.identity());
+        return new ArchiveIdentifier(address, NAME_PREFIX + room.identity());
     }
 
     /**

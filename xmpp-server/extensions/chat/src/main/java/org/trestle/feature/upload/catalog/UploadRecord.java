@@ -27,11 +27,25 @@ public record UploadRecord(
         long size,
         Instant created,
         State state,
+        UploadUsage usage,
         long version) {
     /** The number of random bytes in an ID or a token. */
     public static final int RANDOM_BYTES = 16;
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+
+    /** Creates an upload that nothing links yet. */
+    public UploadRecord(
+            String account,
+            String id,
+            String name,
+            String contentType,
+            long size,
+            Instant created,
+            State state,
+            long version) {
+        this(account, id, name, contentType, size, created, state, UploadUsage.NONE, version);
+    }
 
     /** The stage of an upload. */
     public sealed interface State {}
@@ -64,12 +78,23 @@ public record UploadRecord(
     }
 
     public UploadRecord with(State next) {
-        return new UploadRecord(account, id, name, contentType, size, created, next, version);
+        return new UploadRecord(account, id, name, contentType, size, created, next, usage, version);
     }
 
-    /** Returns the time at which the slot or the file is deleted. */
+    public UploadRecord with(UploadUsage next) {
+        return new UploadRecord(account, id, name, contentType, size, created, state, next, version);
+    }
+
+    /** Returns the time at which the slot or the file expires. A file that follows the messages expires with the latest that links it. */
     public Instant expiry(UploadPolicy policy) {
-        return state instanceof Reserved reserved ? reserved.deadline() : created.plus(policy.retention());
+        if (state instanceof Reserved reserved) {
+            return reserved.deadline();
+        }
+        if (!policy.followsMessages() || !policy.expires()) {
+            return created.plus(policy.retention());
+        }
+        return Instant.ofEpochMilli(Math.max(created.toEpochMilli(), usage.lastLinked()))
+                .plus(usage.published() ? UploadPolicy.UNLIMITED : policy.retention());
     }
 
     /** Returns the path of the file's URL. */
@@ -104,6 +129,8 @@ public record UploadRecord(
                     out.writeUTF(reserved.credential().encode());
                 }
             }
+            // Old rows end here.
+            usage.write(out);
         });
     }
 
@@ -126,6 +153,7 @@ public record UploadRecord(
                                         in.available() > 0
                                                 ? LoginCredential.decode(in.readUTF())
                                                 : LoginCredential.UNRECORDED),
+                        in.available() > 0 ? UploadUsage.read(in) : UploadUsage.NONE,
                         row.version()));
     }
 

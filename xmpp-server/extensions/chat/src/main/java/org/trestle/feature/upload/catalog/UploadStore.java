@@ -1,14 +1,19 @@
 package org.trestle.feature.upload.catalog;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -17,18 +22,19 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.task.OptimisticUpdate;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;
 
 /**
- * Stores the {@link UploadRecord}s in a replicated table keyed by account, so that they are deleted with their account.
+ * Stores the {@link UploadRecord}s in a replicated table keyed by account. The files of a deleted account keep their keys, because others' messages may link them.
  * It also maintains the totals for the quotas, and an index by upload ID, because a file's URL must not reveal the
  * account. Thread-safe.
  */
 public final class UploadStore implements AutoCloseable {
-    public static final String TABLE = Accounts.DATA_TABLE_PREFIX + "uploads";
+    public static final String TABLE = Accounts.UPLOADS_TABLE;
 
-    private static final int DELETE_BATCH_ROWS = 100;
+    private static final int BATCH_ROWS = 100;
 
     private final Tables tables;
     private final Object lock = new Object();
@@ -46,7 +52,7 @@ public final class UploadStore implements AutoCloseable {
         }
     }
 
-    private record Indexed(String key, long size) {}
+    private record Indexed(String key, long size, boolean isOwned) {}
 
     public UploadStore(Tables tables) {
         this.tables = tables;
@@ -63,26 +69,26 @@ public final class UploadStore implements AutoCloseable {
             return;
         }
         synchronized (lock) {
-            Indexed previous = after == null
-                    ? byId.remove(upload.id())
-                    : byId.put(upload.id(), new Indexed(row.key(), upload.size()));
+            Indexed current =
+                    new Indexed(row.key(), upload.size(), upload.usage().isOwned());
+            Indexed previous = after == null ? byId.remove(upload.id()) : byId.put(upload.id(), current);
             if (previous != null) {
-                count(upload.account(), -1, previous.size());
+                count(upload.account(), -1, previous);
             }
             if (after != null) {
-                count(upload.account(), 1, upload.size());
+                count(upload.account(), 1, current);
             }
         }
     }
 
-    private void count(String account, int sign, long size) {
-        Totals now = totals(account).plus(sign, size);
+    private void count(String account, int sign, Indexed upload) {
+        Totals now = totals(account).plus(upload.isOwned() ? sign : 0, upload.size());
         if (now.files() == 0) {
             byAccount.remove(account);
         } else {
             byAccount.put(account, now);
         }
-        total = total.plus(sign, size);
+        total = total.plus(sign, upload.size());
     }
 
     /** Decodes a row. Returns null if the row is null or is in the format of a later release. */
@@ -113,6 +119,7 @@ public final class UploadStore implements AutoCloseable {
         return decoded(tables.rows(TABLE));
     }
 
+    /** Returns the uploads of an account, including those of deleted accounts of its name. */
     public Stream<UploadRecord> of(String account) {
         return decoded(tables.rows(TABLE, account + "/"));
     }
@@ -121,10 +128,16 @@ public final class UploadStore implements AutoCloseable {
         return rows.stream().map(UploadStore::decode).filter(Objects::nonNull);
     }
 
+    /** Returns the accounts and gateways that own uploads. */
+    public Set<String> owners() {
+        return Set.copyOf(byAccount.keySet());
+    }
+
     public Totals totals() {
         return total;
     }
 
+    /** Returns what counts against an account's quota, which excludes the files of deleted accounts of its name. */
     public Totals totals(String account) {
         return byAccount.getOrDefault(account, Totals.NONE);
     }
@@ -134,10 +147,43 @@ public final class UploadStore implements AutoCloseable {
      * conflict.
      */
     public CompletionStage<Boolean> save(UploadRecord upload) {
-        return tables.commit(Change.of()
-                        .put(TABLE, upload.key(), upload.encode(), upload.version())
-                        .build())
-                .thenApply(Tables.Outcome::applied);
+        return tables.commit(put(Change.of(), upload).build()).thenApply(Tables.Outcome::applied);
+    }
+
+    /** Changes the usage of the uploads with these IDs, as far as they exist. The function may be called more than once. */
+    public CompletionStage<Void> update(Collection<String> ids, Function<UploadRecord, UploadUsage> next) {
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (List<String> batch : Iterables.partition(ids, BATCH_ROWS)) {
+            done = done.thenCompose(previous -> OptimisticUpdate.commit(
+                            tables::commit,
+                            () -> plan(batch, next),
+                            () -> new IOException("the records of uploaded files keep changing")))
+                    .thenAccept(changed -> {});
+        }
+        return done;
+    }
+
+    private OptimisticUpdate.Plan<Boolean> plan(List<String> ids, Function<UploadRecord, UploadUsage> next) {
+        Change.Builder writes = Change.of();
+        for (String id : ids) {
+            UploadRecord upload = get(id);
+            UploadRecord changed = upload == null ? null : upload.with(next.apply(upload));
+            if (changed != null && !changed.equals(upload)) {
+                put(writes, changed);
+            }
+        }
+        Change change = writes.build();
+        return new OptimisticUpdate.Plan<>(change.ops().isEmpty() ? null : change, true);
+    }
+
+    /** Adds a write that depends on the version of the record. */
+    static Change.Builder put(Change.Builder change, UploadRecord upload) {
+        return change.put(TABLE, upload.key(), upload.encode(), upload.version());
+    }
+
+    /** Adds a deletion that depends on the version of the record. */
+    public static void delete(Change.Builder change, UploadRecord upload) {
+        change.delete(TABLE, upload.key(), upload.version());
     }
 
     /** Deletes records in whatever state they are. Their content is removed by the nodes that hold it. */
@@ -155,7 +201,7 @@ public final class UploadStore implements AutoCloseable {
 
     private CompletionStage<Void> delete(List<UploadRecord> uploads, boolean ifUnchanged) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
-        for (List<UploadRecord> batch : Lists.partition(uploads, DELETE_BATCH_ROWS)) {
+        for (List<UploadRecord> batch : Lists.partition(uploads, BATCH_ROWS)) {
             Change.Builder change = Change.of();
             batch.forEach(upload -> change.delete(TABLE, upload.key(), ifUnchanged ? upload.version() : Change.ANY));
             done = done.thenCompose(previous -> tables.commit(change.build())).thenAccept(outcome -> {});

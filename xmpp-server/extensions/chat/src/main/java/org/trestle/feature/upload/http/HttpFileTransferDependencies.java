@@ -12,6 +12,7 @@ import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.upload.catalog.DeletedAccountUploads;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
@@ -52,6 +53,7 @@ record HttpFileTransferDependencies(
     private boolean isRevoked(String owner, LoginCredential credential) {
         return owner.contains("@")
                 ? new CredentialRevocations(cluster.tables()).isRevoked(owner, credential)
+                        || new DeletedAccountUploads(cluster.tables()).isDeleted(owner)
                 : GatewayStore.at(cluster.tables(), owner) == null;
     }
 

@@ -27,6 +27,7 @@ import org.trestle.store.blob.NoSpaceException;
  * no lock.
  */
 final class UploadReceiver implements BodySink {
+    private static final int MAX_COMMIT_ATTEMPTS = 3;
     private static final Logger LOG = LoggerFactory.getLogger(UploadReceiver.class);
 
     private final HttpFileTransferDependencies context;
@@ -113,11 +114,18 @@ final class UploadReceiver implements BodySink {
         return UploadRoute.withCors(HttpRouteResponse.empty(HttpResponseStatus.CREATED));
     }
 
+    /** Repeats the write if the slot has changed, as it does when a message that links it overtakes the upload. */
     private boolean commit(UploadRecord.Stored file) throws IOException {
-        UploadRecord current = context.upload(slot.id());
-        return current != null
-                && current.stored() == null
-                && BlockingAsyncAdapter.await(context.store().save(current.with(file)));
+        for (int attempt = 0; attempt < MAX_COMMIT_ATTEMPTS; attempt++) {
+            UploadRecord current = context.upload(slot.id());
+            if (current == null || current.stored() != null) {
+                return false;
+            }
+            if (BlockingAsyncAdapter.await(context.store().save(current.with(file)))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

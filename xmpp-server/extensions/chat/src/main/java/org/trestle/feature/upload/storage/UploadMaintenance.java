@@ -14,6 +14,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.feature.upload.catalog.DeletedAccountUploads;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
@@ -173,12 +174,21 @@ public final class UploadMaintenance implements AutoCloseable {
                 .toList()));
     }
 
+    /** Finds the uploads that the cleanup of their deleted account has missed, for example because a rollback has restored them later. */
+    private void disownOrphans() throws IOException {
+        DeletedAccountUploads deleted = new DeletedAccountUploads(cluster.tables());
+        List<String> names =
+                contents.store.owners().stream().filter(deleted::isDeleted).toList();
+        BlockingAsyncAdapter.await(deleted.clean(names, deleted::isDeleted));
+    }
+
     private void pass() throws IOException {
         repairer.beginPass();
         UploadPolicy policy = settings.policy();
         Instant now = timers.now();
         if (isLeader()) {
             deleteExpired(now);
+            disownOrphans();
         }
         contents.lost().recheck();
         int underReplicated = 0;
