@@ -25,8 +25,8 @@ final class DeletionInventory {
     static final List<Row> COMMANDS = List.of(
             new Row(
                     null,
-                    "The account with its archive, profile, contacts, files and rights, and its own spaces",
-                    "[Rooms, shared nodes and spaces, and others' copies](accounts.md#deleted-accounts) stay.",
+                    "The account with its archive, profile, contacts and rights, its own spaces, and the spam reports that it has sent",
+                    "[Rooms, shared nodes and spaces, others' copies, and files that those may link](accounts.md#deleted-accounts) stay.",
                     List.of(
                             new Proof(
                                     "xmpp user del",
@@ -42,9 +42,11 @@ final class DeletionInventory {
             new Row(
                     null,
                     "The named room, archive, node, files or records",
-                    "Each shows the loss and needs `--force`, except for one file's link.",
+                    "Each shows the loss and needs `--force`, except for one file's link. An erasure keeps offline messages.",
                     List.of(
-                            new Proof("xmpp room destroy, xmpp store erase", "probe"),
+                            new Proof(
+                                    "xmpp room destroy, xmpp store erase",
+                                    "probe StoreAdministrationTest#anErasureKeepsAndCountsTheMessagesThatWait"),
                             new Proof("xmpp pubsub del", "pubsub.txt PubSubServiceTest#anOperatorListsAndDeletesNodes"),
                             new Proof("xmpp upload del", "upload.txt"),
                             new Proof(
@@ -209,6 +211,11 @@ final class DeletionInventory {
                                     "",
                                     "RoomsTest#emptyRoomIsDeletedUnlessPersistent RoomCleanupTest#anOwnerDestroysARoomThatDoesNotFitIntoOneCommand"))),
             new Row(
+                    "A user runs the command \"Delete My Files\"",
+                    "The selected files",
+                    "Others' files are refused.",
+                    List.of(new Proof("", "UploadQuotaTest#aUserListsAndDeletesOnlyTheirOwnFiles"))),
+            new Row(
                     "A moderator retracts a message",
                     "Its content",
                     "Others are refused.",
@@ -249,12 +256,12 @@ final class DeletionInventory {
                                     "StoreLimitsTest#retentionDeletesOldRecordsOnAllNodes StoreLimitsTest#aFullStoreRefusesAdditionsAndDeletesNothing"))),
             new Row(
                     "Uploads",
-                    "Files beyond the retention of messages or their own, and content without a record",
-                    "Another cluster's objects in a bucket stay.",
+                    "Files [whose last link was deleted](../explanation/storage.md#when-a-file-ends), files beyond the retention of messages or their own, and content without a record",
+                    "Files that their uploaders have never visibly linked stay, as do another cluster's objects in a bucket.",
                     List.of(
                             new Proof(
                                     "",
-                                    "UploadReplicationTest#filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn UploadReplicationTest#orphansAreRemovedOnlyAfterTheGracePeriod UploadReplicationTest#theBucketKeepsTheObjectsOfAnotherCluster"))),
+                                    "UploadReplicationTest#filesFollowTheRetentionOfMessagesUnlessTheyHaveTheirOwn UploadReplicationTest#orphansAreRemovedOnlyAfterTheGracePeriod UploadReplicationTest#theBucketKeepsTheObjectsOfAnotherCluster LinkTrackerTest#aFileLastsUntilTheLastArchiveLosesIt LinkTrackerTest#nobodyEndsTheFileOfAnotherByLinkingIt"))),
             new Row(
                     "Expiry",
                     "Guests, device passwords and links at their ends; records of calls after 30 days",

@@ -53,6 +53,7 @@ final class ReplicatedStateMemoryBudget {
     private volatile long limit;
     private volatile boolean level5;
     private volatile boolean level6;
+    private volatile boolean level14;
     private volatile Consumer<LimitedResource> refusals = resource -> {};
 
     private static Map<StateQuotaCategory, AtomicLong> counters() {
@@ -71,6 +72,7 @@ final class ReplicatedStateMemoryBudget {
     void level(int level) {
         level5 = level >= Cluster.LEVEL_STORE_AND_QUOTAS;
         level6 = level >= Cluster.LEVEL_VERIFIED_DATA;
+        level14 = level >= Cluster.LEVEL_AGREED_CALLS;
     }
 
     void onRefusal(Consumer<LimitedResource> listener) {
@@ -79,6 +81,11 @@ final class ReplicatedStateMemoryBudget {
 
     StateQuotaCategory shareOf(String table) {
         return level5 ? StateQuotaCategory.of(table) : StateQuotaCategory.belowLevel5(table);
+    }
+
+    /** Returns whether the rows of a table count against the quota of their account. */
+    boolean isPerAccount(String table) {
+        return shareOf(table).isPerAccount() && !(level14 && table.equals(StateQuotaCategory.UPLOADS));
     }
 
     boolean isAlwaysAdmitted(String table) {

@@ -141,7 +141,7 @@ final class ReplicatedTableState {
             if (share != StateQuotaCategory.ACCOUNTS || difference.before == null || weight < 0) {
                 growth.merge(share, weight, Long::sum);
             }
-            if (weight > 0 && share.isPerAccount()) {
+            if (weight > 0 && budget.isPerAccount(difference.table)) {
                 String account = account(difference);
                 String full = budget.refusal(account, accountBytes(account, next));
                 if (full != null) {
@@ -172,7 +172,7 @@ final class ReplicatedTableState {
     private long accountBytes(String account, Map<String, SortedRows> tables) {
         long bytes = 0;
         for (Map.Entry<String, SortedRows> table : tables.entrySet()) {
-            if (budget.shareOf(table.getKey()).isPerAccount()) {
+            if (budget.isPerAccount(table.getKey())) {
                 Row own = table.getValue().get(account);
                 bytes += own == null ? 0 : StateHeapEstimator.of(own);
                 for (Row row : table.getValue().list(account + '/')) {

@@ -52,6 +52,12 @@ enum StateQuotaCategory {
      */
     static final String REVOCATIONS = OF_ACCOUNT + "revocations";
 
+    /**
+     * From feature level 14 on, these rows do not count against the quota of their account. They have a limit of their own, and
+     * must neither crowd out the account's roster nor be added up for each of its offline messages.
+     */
+    static final String UPLOADS = OF_ACCOUNT + "uploads";
+
     @SuppressWarnings("ImmutableEnumChecker") // LimitedResource is immutable.
     final LimitedResource resource;
 

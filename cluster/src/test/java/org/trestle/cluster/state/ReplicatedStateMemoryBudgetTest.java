@@ -190,6 +190,18 @@ final class ReplicatedStateMemoryBudgetTest {
     }
 
     @Test
+    void uploadsDoNotCrowdOutTheOtherDataOfTheirAccount() {
+        recordLimit(A, 100 << 20);
+        recordLimit(B, 100 << 20);
+        for (int i = 0; i < 70; i++) {
+            assertEquals(
+                    Status.APPLIED, put("of-account.uploads", "alice/" + i, BIG).status());
+        }
+
+        assertEquals(Status.APPLIED, put("of-account.rosters", "alice", BIG).status());
+    }
+
+    @Test
     void sessionsAreCounted() {
         long before = machine.state.use().bytes();
         machine.bind(A, "phone", "s1");

@@ -56,6 +56,9 @@ public final class UploadCapability {
                     UploadDiagnostics.UPLOAD_DISK_FULL,
                     "A node refuses uploads, because its disk has reached the reserve for its other data.")
             .alarm(
+                    UploadDiagnostics.UPLOAD_QUOTA_FULL,
+                    "A node has refused an account's upload within the last day, and that account's quota is still full.")
+            .alarm(
                     UploadDiagnostics.UPLOADS_AT_RISK,
                     "A node cannot restore the missing or damaged copies of uploaded files.")
             .alarm(UploadDiagnostics.UPLOADS_LOST, "No node and no bucket has an intact copy of some uploaded files.")

@@ -7,18 +7,22 @@ import java.util.regex.Pattern;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.base.text.Plurals;
+import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.storage.UploadMaintenance;
+import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DestructiveOperationLock;
 import org.trestle.runtime.console.DiagnosticFinding;
 
 /** Reports the problems of file uploads on this node, as alarms and as findings of {@code trestle doctor}. */
 public final class UploadDiagnostics implements AlarmTracker.Source {
     public static final String UPLOAD_DISK_FULL = "uploadDiskFull";
+    public static final String UPLOAD_QUOTA_FULL = "uploadQuotaFull";
     public static final String UPLOADS_AT_RISK = "uploadCopiesMissing";
     public static final String UPLOADS_LOST = "uploadsLost";
     public static final String S3_UNAVAILABLE = "s3Unavailable";
 
+    private static final int MAX_NAMED_ACCOUNTS = 5;
     private static final Pattern IP_ADDRESS_ORIGIN = Pattern.compile("https://([\\d.]+|\\[.+])(:\\d+)?");
 
     private final String node;
@@ -68,7 +72,29 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
                             "uploads are refused, because the disk has reached the reserve for the node's other data",
                             "free disk space, keep files for fewer days with \"xmpp upload limits\", or move them with \"xmpp upload s3 enable\""));
         }
+        List<String> refused = uploads.slots.refusedAccounts();
+        if (!refused.isEmpty()) {
+            alarms.add(quotaAlarm(refused));
+        }
         return alarms;
+    }
+
+    private Alarm quotaAlarm(List<String> accounts) {
+        UploadPolicy policy = uploads.settings.policy();
+        String names = String.join(", ", accounts.subList(0, Math.min(accounts.size(), MAX_NAMED_ACCOUNTS)))
+                + (accounts.size() > MAX_NAMED_ACCOUNTS
+                        ? " and " + (accounts.size() - MAX_NAMED_ACCOUNTS) + " more"
+                        : "");
+        return new Alarm(
+                UPLOAD_QUOTA_FULL,
+                node,
+                "warning",
+                node + ": uploads of " + names + " are refused, because the quota of "
+                        + ByteSizeFormat.format(policy.accountBytes()) + " or " + uploads.slots.maxFiles(policy)
+                        + " files per account is used up",
+                "raise the quota with \"xmpp upload limits --account <size>\", or delete files that \"xmpp upload list "
+                        + accounts.getFirst()
+                        + "\" shows; the number of files also depends on the heap of the smallest node");
     }
 
     private Alarm alarm(String type, String description, String remedy) {

@@ -4,6 +4,7 @@ import java.math.BigInteger;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.NodeParts;
 import org.trestle.auth.accounts.CredentialRevocations;
@@ -23,7 +24,7 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
 
-/** Implements service discovery and slot requests of XEP-0363 at the {@code upload} subdomain of each local domain. */
+/** Implements service discovery and slot requests of XEP-0363 at the {@code upload} subdomain of each local domain, and offers the {@link OwnFileCommands}. */
 public final class UploadFeature implements Feature {
     private static final String NAMESPACE = Namespaces.HTTP_UPLOAD;
 
@@ -58,6 +59,8 @@ public final class UploadFeature implements Feature {
                         owner instanceof DomainJid
                                 ? LoginCredential.UNRECORDED
                                 : context.services().credentialOf(request)));
+        Supplier<@Nullable UploadService> uploads = () -> parts.find(UploadService.class);
+        OwnFileCommands.create(context.services(), uploads).forEach(context::command);
         CredentialRevocations credentials =
                 new CredentialRevocations(context.services().cluster().tables());
         context.privileges().onBehalfOfUser(NAMESPACE, request -> {

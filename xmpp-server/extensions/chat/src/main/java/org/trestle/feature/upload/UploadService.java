@@ -3,9 +3,11 @@ package org.trestle.feature.upload;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,6 +22,7 @@ import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.feature.upload.http.UploadRoute;
+import org.trestle.feature.upload.storage.BlockingAsyncAdapter;
 import org.trestle.feature.upload.storage.NodeBlobCopier;
 import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.feature.upload.storage.UploadContentStore;
@@ -44,8 +47,10 @@ public final class UploadService implements AutoCloseable {
     final UploadMaintenance maintenance;
     final Supplier<Instant> clock;
 
+    final SlotIssuer slots;
+
+    private final ExecutorService listings = BlockingAsyncAdapter.newExecutor("upload-listing", 1);
     private final NodeBlobCopier peers;
-    private final SlotIssuer slots;
     private final UploadRoute route;
     private final Supplier<@Nullable String> defaultOrigin;
 
@@ -162,8 +167,20 @@ public final class UploadService implements AutoCloseable {
                         origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
     }
 
+    /** Returns the stored files that an account owns, newest first. They may be too many to decode on an event loop. */
+    CompletionStage<List<UploadRecord>> filesOf(String account) {
+        return BlockingAsyncAdapter.submit(
+                listings,
+                () -> store.of(account)
+                        .filter(upload ->
+                                upload.stored() != null && upload.usage().isOwned())
+                        .sorted(Comparator.comparing(UploadRecord::created).reversed())
+                        .toList());
+    }
+
     @Override
     public void close() {
+        BlockingAsyncAdapter.stop(listings);
         maintenance.close();
         route.close();
         peers.close();

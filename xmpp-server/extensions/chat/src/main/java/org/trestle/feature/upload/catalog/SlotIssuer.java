@@ -9,11 +9,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.LoginCredential;
+import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.budget.ConcurrencyLimiter;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Priority;
@@ -43,8 +45,26 @@ public final class SlotIssuer {
     /** How long a slot is valid. An upload in progress extends it. */
     public static final Duration SLOT_LIFETIME = Duration.ofMinutes(10);
 
-    public static final int MAX_FILES_PER_ACCOUNT = 2000;
+    /** The number of files that an account may have, however small its quota and the replicated state are. */
+    private static final int MIN_FILES_PER_ACCOUNT = 2000;
+
+    /** The bytes of an account's quota that allow one file. Ordinary files are larger, so they reach the size limit first. */
+    private static final int QUOTA_BYTES_PER_FILE = 16 << 10;
+
+    /** The bytes of the state for account data that allow an account one file. One account can thus fill about an eighth. */
+    private static final int STATE_BYTES_PER_FILE = 4 << 10;
+
+    /** How long an account's refusal is reported, unless the account has room again. */
+    private static final Duration REFUSAL_LIFETIME = Duration.ofDays(1);
+
+    private static final int MAX_REFUSED_ACCOUNTS = 100;
+
     static final int MAX_PENDING_REQUESTS_PER_ACCOUNT = 64;
+
+    private record Refusal(long fileBytes, Instant time) {}
+
+    /** The latest refusal of each account that this node has refused for its own quota. Guarded by itself. */
+    private final Map<String, Refusal> refused = BoundedMap.lru(MAX_REFUSED_ACCOUNTS);
 
     private final Tables tables;
     private final UploadStore store;
@@ -130,18 +150,45 @@ public final class SlotIssuer {
         });
     }
 
+    /** Returns how many files an account may have. Each has a row in the replicated state, so small files need this limit. */
+    public long maxFiles(UploadPolicy policy) {
+        long stateBytes = tables.use(StateBudgets.STATE_ACCOUNT_DATA).limit();
+        long byState = stateBytes == 0 ? Long.MAX_VALUE : stateBytes / STATE_BYTES_PER_FILE;
+        return Math.max(MIN_FILES_PER_ACCOUNT, Math.min(policy.accountBytes() / QUOTA_BYTES_PER_FILE, byState));
+    }
+
+    /** Returns, in alphabetical order, the accounts that this node has lately refused for their own quota, and would refuse again. */
+    public List<String> refusedAccounts() {
+        UploadPolicy policy = settings.policy();
+        Instant oldest = clock.get().minus(REFUSAL_LIFETIME);
+        synchronized (refused) {
+            refused.entrySet()
+                    .removeIf(each -> each.getValue().time().isBefore(oldest)
+                            || !exceedsOwnQuota(
+                                    each.getKey(), 1, each.getValue().fileBytes(), policy));
+            return refused.keySet().stream().sorted().toList();
+        }
+    }
+
+    private boolean exceedsOwnQuota(String account, int moreFiles, long moreBytes, UploadPolicy policy) {
+        UploadStore.Totals own = store.totals(account);
+        return own.bytes() + moreBytes > policy.accountBytes() || own.files() + moreFiles > maxFiles(policy);
+    }
+
     private @Nullable StanzaErrorException checkQuotas(String account, int moreFiles, long moreBytes) {
         UploadPolicy policy = settings.policy();
-        UploadStore.Totals own = store.totals(account);
-        long excessBytes = own.bytes() + moreBytes - policy.accountBytes();
-        if (excessBytes > 0 || own.files() + moreFiles > MAX_FILES_PER_ACCOUNT) {
+        if (exceedsOwnQuota(account, moreFiles, moreBytes, policy)) {
+            synchronized (refused) {
+                refused.put(account, new Refusal(moreBytes, clock.get()));
+            }
+            UploadStore.Totals own = store.totals(account);
+            // Sorting more files would delay the event loop.
+            boolean namesTime = policy.expires() && own.files() <= MIN_FILES_PER_ACCOUNT;
             return refusal(
-                    "your upload quota of " + policy.accountBytes() + " bytes or " + MAX_FILES_PER_ACCOUNT
-                            + " files is used up; "
-                            + (policy.expires()
-                                    ? "space is freed as your files expire"
-                                    : "ask the server's administrator"),
-                    policy.expires() ? whenFreed(account, excessBytes, policy) : null);
+                    "your upload quota of " + policy.accountBytes() + " bytes or " + maxFiles(policy)
+                            + " files is used up; delete some with the server's command \"Delete My Files\", or "
+                            + (policy.expires() ? "wait until they expire" : "ask its administrator"),
+                    namesTime ? whenFreed(account, own.bytes() + moreBytes - policy.accountBytes(), policy) : null);
         }
         if (store.totals().bytes() + moreBytes > policy.totalBytes()) {
             refusals.increment();
@@ -157,6 +204,7 @@ public final class SlotIssuer {
     private @Nullable Instant whenFreed(String account, long bytes, UploadPolicy policy) {
         long freed = 0;
         for (UploadRecord upload : store.of(account)
+                .filter(each -> each.usage().isOwned())
                 .sorted(Comparator.comparing(each -> each.expiry(policy)))
                 .toList()) {
             freed += upload.size();
