@@ -147,9 +147,7 @@ final class NodeMonitoring {
                         restarts,
                         starvation,
                         new OverloadAlarms(config.node().name(), runtime.metrics),
-                        new BacklogAlarms(
-                                services.service::backlogs,
-                                () -> ServiceBacklogQuery.of(cluster, node -> !node.equals(cluster.self()))),
+                        new BacklogAlarms(services.service::backlogs, () -> ServiceBacklogQuery.ofOtherNodes(cluster)),
                         new ResourceBudgetAlarms(
                                 config.node().name(), Capabilities::budgets, runtime.metrics, timers::nanos),
                         new ConfiguredLimitAlarms(

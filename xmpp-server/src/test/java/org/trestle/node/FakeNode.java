@@ -179,9 +179,11 @@ import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
 import org.trestle.server.ConnectedPeerInfo;
 import org.trestle.server.DrainProgress;
+import org.trestle.server.RecipientBacklog;
 import org.trestle.server.RedirectTargets;
 import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.UserEventListener;
 
@@ -273,6 +275,14 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                 Stream.of(
                         online("cb1.example.com", ConnectedPeerInfo.Role.ACTIVE, "10.61.7.20"),
                         online("alice@example.com/phone\u202e", ConnectedPeerInfo.Role.SESSION, "10.61.7.8")));
+        for (NodeRpc node : List.of(questions, second)) {
+            node.register(
+                    ConnectorNote.SUBJECT,
+                    request -> CompletableFuture.completedFuture(ConnectorNote.encode(List.of())));
+            node.register(
+                    RecipientBacklog.SUBJECT,
+                    request -> CompletableFuture.completedFuture(RecipientBacklog.encode(List.of())));
+        }
         watch(second);
         watch = watch(questions);
         dns(second);

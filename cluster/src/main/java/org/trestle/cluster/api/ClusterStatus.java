@@ -72,7 +72,18 @@ public record ClusterStatus(
             Placement placement,
             @Nullable Duration roundTrip,
             @Nullable DialFailure dialFailure,
-            @Nullable String stuckThread) {}
+            @Nullable String stuckThread) {
+
+        /**
+         * Returns the name under which reports list the member. If another host has the same name, as clones of one image do,
+         * the node ID is appended.
+         */
+        public String uniqueName(List<Peer> members) {
+            boolean isShared =
+                    members.stream().anyMatch(other -> other.name.equals(name) && !other.cluster.equals(cluster));
+            return isShared ? name + "-" + id.value() : name;
+        }
+    }
 
     public ClusterStatus {
         peers = List.copyOf(peers);

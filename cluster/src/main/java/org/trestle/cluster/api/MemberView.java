@@ -11,6 +11,7 @@ public final class MemberView {
     public record Member(NodeId id, String name, boolean voting, boolean up, Placement placement) {}
 
     private final NodeId self;
+    private final List<ClusterStatus.Peer> peers;
     private final List<Member> all;
     private final List<Member> servers;
     private final List<NodeId> serversUp;
@@ -19,6 +20,7 @@ public final class MemberView {
 
     public MemberView(NodeId self, List<ClusterStatus.Peer> peers) {
         this.self = self;
+        this.peers = peers;
         all = peers.stream()
                 .map(peer -> new Member(peer.id(), peer.name(), peer.voting(), peer.up(), peer.placement()))
                 .toList();
@@ -61,6 +63,11 @@ public final class MemberView {
     /** Returns whether the node is up and is one of the {@link #servers}. */
     public boolean isServerUp(NodeId node) {
         return serversUp.contains(node);
+    }
+
+    /** See {@link ClusterStatus.Peer#uniqueName}. */
+    public String uniqueName(Member member) {
+        return peers.get(all.indexOf(member)).uniqueName(peers);
     }
 
     public long voters() {

@@ -4,9 +4,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Remote procedure calls between nodes, for data that only one node has and that is therefore in no table. Thread-safe.
+ * Remote procedure calls between nodes, for data that only one node has and that is therefore in no table. {@link MemberQuery} asks
+ * several nodes. Thread-safe.
  */
 public interface NodeRpc {
+    /** Implemented by the exception of a call that has failed on its way or at the other node. */
+    interface Failure {
+        /** Returns whether the other node has replied with the failure. */
+        boolean wasAnswered();
+    }
 
     /**
      * Sends a request to a node, which may be this one. Fails if the node is unreachable, does not respond within a few

@@ -1,7 +1,9 @@
 package org.trestle.cluster.transport;
 
+import org.trestle.cluster.api.NodeRpc;
+
 /** A request to a peer failed or got no response. */
-public final class PeerException extends Exception {
+public final class PeerException extends Exception implements NodeRpc.Failure {
     private static final long serialVersionUID = 1L;
 
     /** Begins the answer to a request for which the peer has no handler. Every release sends these words. */
@@ -28,6 +30,11 @@ public final class PeerException extends Exception {
 
     public Kind kind() {
         return kind;
+    }
+
+    @Override
+    public boolean wasAnswered() {
+        return kind == Kind.FAILED;
     }
 
     /** Returns whether the peer has closed the connection of a non-member before the request. */

@@ -6,21 +6,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.trestle.auth.callbridge.ComponentSecrets;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.MemberView;
+import org.trestle.cluster.api.MemberQuery;
 
 /**
  * The programs and connectors in the whole cluster that still depend on the old secret of a rotation.
  *
- * @param silentNodes the nodes that did not answer, and may have further users
+ * @param silentNodes the nodes that are down or did not answer, and may have further users
  */
 public record OldSecretUsers(ComponentSecrets.Old old, List<User> users, List<String> silentNodes) {
 
@@ -33,27 +29,16 @@ public record OldSecretUsers(ComponentSecrets.Old old, List<User> users, List<St
 
     /** Asks the nodes. The stage never fails. */
     public static CompletionStage<OldSecretUsers> query(Cluster cluster, String name, ComponentSecrets.Old old) {
-        Set<String> silent = new ConcurrentSkipListSet<>();
-        CompletionStage<List<User>> all = CompletableFuture.completedFuture(List.of());
-        for (MemberView.Member peer : cluster.members().servers()) {
-            if (peer.up()) {
-                CompletionStage<List<User>> ofPeer = cluster.rpc()
-                        .call(peer.id(), SecretUse.SUBJECT, name.getBytes(UTF_8))
-                        .thenApply(reply -> SecretUse.decode(reply).stream()
-                                .map(use -> new User(use, peer.name()))
-                                .toList())
-                        .exceptionally(failed -> {
-                            silent.add(peer.name());
-                            return List.of();
-                        });
-                all = all.thenCombine(
-                        ofPeer,
-                        (some, more) ->
-                                Stream.concat(some.stream(), more.stream()).toList());
-            }
-        }
-        return all.thenApply(
-                uses -> new OldSecretUsers(old, among(uses, old.secret().fingerprint()), List.copyOf(silent)));
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .call(cluster.rpc(), SecretUse.SUBJECT, name.getBytes(UTF_8), SecretUse::decode)
+                .thenApply(replies -> {
+                    List<String> silent = new ArrayList<>();
+                    List<User> uses = replies.answers(missing -> silent.add(missing.name())).stream()
+                            .flatMap(answer -> answer.value().stream().map(use -> new User(use, answer.name())))
+                            .toList();
+                    return new OldSecretUsers(old, among(uses, old.secret().fingerprint()), List.copyOf(silent));
+                });
     }
 
     /** Lists each peer once. A peer without a connection no longer counts when it has come back with the new secret. */

@@ -54,6 +54,14 @@ final class SecretRotationTest {
     }
 
     @Test
+    void aNodeThatIsDownMayStillHaveUsersOfTheOldSecret() throws Exception {
+        cluster.kill(cluster.node(1));
+        cluster.settle();
+        OldSecretUsers found = TestCluster.await(OldSecretUsers.query(cluster.node(0), "cb1", both.old()));
+        assertEquals(1, found.silentNodes().size());
+    }
+
+    @Test
     void theEndOfTheOldSecretClosesOnlyItsConnections() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         alice.chat(BRIDGE, "during");

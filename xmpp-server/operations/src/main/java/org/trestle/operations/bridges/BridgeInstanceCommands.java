@@ -13,10 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,8 +30,8 @@ import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
@@ -170,10 +168,11 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         Map<String, CompletionStage<TrafficSummary>> counted = addresses.stream()
                 .filter(each -> ConnectorLeases.isComponent(each) && cluster.level() >= Cluster.LEVEL_COMPONENT_TRAFFIC)
                 .collect(Collectors.toMap(each -> each, each -> countTraffic(each, silentNodes)));
-        CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster);
         CompletionStage<BridgeJournal> collected = journal.ofBridges();
-        Map<String, RecipientBacklog> backlogs =
-                Await.done(ServiceBacklogQuery.of(cluster, node -> true), Await.CHANGE_TIMEOUT);
+        CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster, silentNodes::add);
+        Map<String, RecipientBacklog> backlogs = Await.done(
+                ServiceBacklogQuery.of(cluster, MemberQuery.servers(cluster.members()), silentNodes::add),
+                Await.CHANGE_TIMEOUT);
         InactiveConnectors inactive =
                 new InactiveConnectors(leases, Await.done(notes, Await.CHANGE_TIMEOUT), timers.now());
         BridgeJournal recorded = Await.done(collected, Await.CHANGE_TIMEOUT);
@@ -291,34 +290,21 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
-        return sumOverNodes(
-                node -> cluster.rpc()
-                        .call(node, BridgeMeasurement.SUBJECT, address.getBytes(UTF_8))
-                        .thenApply(BridgeMeasurement::decode),
-                BridgeMeasurement.NONE,
-                BridgeMeasurement::plus,
-                silentNodes);
+        return askNodes(BridgeMeasurement.SUBJECT, address, BridgeMeasurement::decode, silentNodes)
+                .thenApply(parts -> parts.stream().reduce(BridgeMeasurement.NONE, BridgeMeasurement::plus));
     }
 
     private CompletionStage<TrafficSummary> countTraffic(String address, Set<String> silentNodes) {
-        return sumOverNodes(
-                node -> cluster.rpc()
-                        .call(node, TrafficSummary.SUBJECT, address.getBytes(UTF_8))
-                        .thenApply(TrafficSummary::decode),
-                TrafficSummary.NONE,
-                TrafficSummary::plus,
-                silentNodes);
+        return askNodes(TrafficSummary.SUBJECT, address, TrafficSummary::decode, silentNodes)
+                .thenApply(parts -> parts.stream().reduce(TrafficSummary.NONE, TrafficSummary::plus));
     }
 
-    private <T> CompletionStage<T> sumOverNodes(
-            Function<NodeId, CompletionStage<T>> request, T none, BinaryOperator<T> plus, Set<String> silentNodes) {
-        return cluster.status().servers().stream()
-                .filter(ClusterStatus.Peer::up)
-                .map(peer -> request.apply(peer.id()).exceptionally(failed -> {
-                    silentNodes.add(peer.name());
-                    return none;
-                }))
-                .reduce(CompletableFuture.completedFuture(none), (one, other) -> one.thenCombine(other, plus));
+    private <T> CompletionStage<List<T>> askNodes(
+            String subject, String address, Function<byte[], T> decoder, Set<String> silentNodes) {
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .call(cluster.rpc(), subject, address.getBytes(UTF_8), decoder)
+                .thenApply(replies -> replies.values(missing -> silentNodes.add(missing.name())));
     }
 
     private List<BridgeStatus.Instance> instances(String address, Lease lease, BridgeMeasurement measured) {

@@ -6,12 +6,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -22,22 +21,19 @@ record InactiveConnectors(ConnectorLeases leases, List<ConnectorNote> notes, Ins
     /** A connector's own previous stream can stay listed as a standby for this long. */
     private static final Duration OWN_STREAM_TIME = Duration.ofSeconds(15);
 
-    /** Returns the notes of all nodes, newest first. It omits a node that does not answer or whose release lacks the RPC. */
-    static CompletionStage<List<ConnectorNote>> notesOf(Cluster cluster) {
-        return cluster.status().servers().stream()
-                .filter(ClusterStatus.Peer::up)
-                .map(peer -> cluster.rpc()
-                        .call(peer.id(), ConnectorNote.SUBJECT, new byte[0])
-                        .thenApply(ConnectorNote::decode)
-                        .exceptionally(failed -> List.of()))
-                .reduce(
-                        CompletableFuture.completedFuture(List.of()),
-                        (one, other) -> one.thenCombine(
-                                other,
-                                (some, more) -> Stream.concat(some.stream(), more.stream())
-                                        .sorted(Comparator.comparing(ConnectorNote::at)
-                                                .reversed())
-                                        .toList()));
+    /**
+     * Returns the notes of all nodes, newest first.
+     *
+     * @param onSilent receives the name of each node whose notes are missing
+     */
+    static CompletionStage<List<ConnectorNote>> notesOf(Cluster cluster, Consumer<String> onSilent) {
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .call(cluster.rpc(), ConnectorNote.SUBJECT, new byte[0], ConnectorNote::decode)
+                .thenApply(replies -> replies.values(missing -> onSilent.accept(missing.name())).stream()
+                        .flatMap(List::stream)
+                        .sorted(Comparator.comparing(ConnectorNote::at).reversed())
+                        .toList());
     }
 
     List<BridgeStatus.Instance> addTo(List<BridgeStatus.Instance> known, String address) {

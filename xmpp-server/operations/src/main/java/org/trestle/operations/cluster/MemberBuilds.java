@@ -3,13 +3,14 @@ package org.trestle.operations.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.shell.BuildInfo;
 
@@ -35,25 +36,33 @@ final class MemberBuilds {
 
     /** Returns the builds of this node and of the members that are up and report one. Blocks briefly. */
     Map<NodeId, BuildInfo> query(ClusterStatus status) {
-        List<NodeId> others = status.peers().stream()
-                .filter(peer -> peer.up() && !peer.id().equals(status.self()))
-                .map(ClusterStatus.Peer::id)
-                .toList();
-        reported.keySet().retainAll(others);
-        CompletableFuture.allOf(others.stream().map(this::refresh).toArray(CompletableFuture[]::new))
-                .completeOnTimeout(null, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .join();
+        MemberView members = new MemberView(status.self(), status.peers());
+        reported.keySet()
+                .retainAll(members.all().stream().map(MemberView.Member::id).toList());
+        MemberQuery.members(members)
+                .only(member -> !member.equals(status.self()))
+                .withoutWaitingForDownMembers()
+                .ask(member -> refresh(member).orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .toCompletableFuture()
+                .join()
+                .answers(missing -> {
+                    if (missing.isDown()) {
+                        reported.remove(missing.id());
+                    }
+                });
         Map<NodeId, BuildInfo> builds = new HashMap<>(reported);
         builds.put(status.self(), own);
         return builds;
     }
 
-    private CompletableFuture<?> refresh(NodeId member) {
+    /** Returns a copy of the stage, so that a reply is still recorded after the caller's timeout. */
+    private CompletableFuture<BuildInfo> refresh(NodeId member) {
         return cluster.rpc()
                 .call(member, SUBJECT, new byte[0])
-                .handle((reply, failure) ->
-                        failure == null ? reported.put(member, decode(reply)) : reported.remove(member))
-                .toCompletableFuture();
+                .thenApply(MemberBuilds::decode)
+                .whenComplete((build, failure) -> reported.compute(member, (id, earlier) -> build))
+                .toCompletableFuture()
+                .copy();
     }
 
     /** Ignores further lines, which a later version may add. */

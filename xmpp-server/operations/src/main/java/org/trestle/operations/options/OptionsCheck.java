@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.ListenerRegistration;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
@@ -32,7 +31,6 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.process.ReloadStateFile;
-import org.trestle.runtime.query.ClusterQuery;
 
 /**
  * Reports the options on which the members disagree, and those that wait for a restart. Each member reads its configuration file
@@ -113,38 +111,28 @@ public final class OptionsCheck implements Subsystem {
                 SharedOption.allOf(current, isWitness));
     }
 
-    /** @param silent the members that are up, but have sent no report */
+    /** @param silent the members that are down, or have sent no report */
     private record Reports(Map<String, OptionReport> byNode, List<String> silent) {}
 
     /** Asks the members that are up. This node is last, so that the others' values are proposed to a joining node. */
     private CompletableFuture<Reports> reports() {
-        ClusterStatus status = cluster.status();
-        Map<String, CompletableFuture<Optional<OptionReport>>> replies = new LinkedHashMap<>();
-        status.peers().stream()
-                .filter(peer -> peer.up() || peer.id().equals(status.self()))
-                .sorted(Comparator.comparing(peer -> peer.id().equals(status.self())))
-                .forEach(peer -> replies.put(
-                        ClusterQuery.name(peer, status.peers()),
-                        reportOf(peer)
-                                .thenApply(Optional::of)
-                                .exceptionally(silent -> Optional.empty())
-                                .toCompletableFuture()
-                                .completeOnTimeout(Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
-        return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> {
+        return MemberQuery.members(cluster.members())
+                .withoutWaitingForDownMembers()
+                .ask(node -> reportOf(node).toCompletableFuture().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                .thenApply(replies -> {
                     Reports reports = new Reports(new LinkedHashMap<>(), new ArrayList<>());
-                    replies.forEach((node, reply) -> reply.join()
-                            .ifPresentOrElse(
-                                    report -> reports.byNode().put(node, report),
-                                    () -> reports.silent().add(node)));
+                    replies.answers(missing -> reports.silent().add(missing.name())).stream()
+                            .sorted(Comparator.comparing(answer -> answer.id().equals(cluster.self())))
+                            .forEach(answer -> reports.byNode().put(answer.name(), answer.value()));
                     return reports;
-                });
+                })
+                .toCompletableFuture();
     }
 
-    private CompletionStage<OptionReport> reportOf(Peer member) {
-        return member.id().equals(cluster.self())
+    private CompletionStage<OptionReport> reportOf(NodeId member) {
+        return member.equals(cluster.self())
                 ? ownReport()
-                : cluster.rpc().call(member.id(), SUBJECT, new byte[0]).thenApply(OptionReport::decode);
+                : cluster.rpc().call(member, SUBJECT, new byte[0]).thenApply(OptionReport::decode);
     }
 
     @Override

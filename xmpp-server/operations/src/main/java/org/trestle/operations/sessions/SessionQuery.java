@@ -4,15 +4,22 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.MemberView;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.server.ConnectedPeerInfo;
 
@@ -88,16 +95,13 @@ public final class SessionQuery {
         return StringRowJsonCodec.encode(rows);
     }
 
-    private static SessionPage decode(Peer node, byte[] reply) {
+    private static SessionPage decode(String node, byte[] reply) {
         List<List<String>> rows = StringRowJsonCodec.decode(reply);
         List<String> counts = rows.get(0);
         return new SessionPage(
                 Long.parseLong(counts.get(0)),
                 Long.parseLong(counts.get(1)),
-                rows.stream()
-                        .skip(1)
-                        .map(row -> ConnectionInfo.of(node.name(), row))
-                        .toList(),
+                rows.stream().skip(1).map(row -> ConnectionInfo.of(node, row)).toList(),
                 List.of());
     }
 
@@ -118,65 +122,67 @@ public final class SessionQuery {
      * @param limit at most {@link #MAX_RESULTS}
      */
     public CompletionStage<SessionPage> connected(String filter, String after, int limit) {
-        CompletionStage<SessionPage> all = CompletableFuture.completedFuture(SessionPage.EMPTY);
-        for (Peer node : cluster.status().servers()) {
-            all = all.thenCombine(
-                    pageOf(node, node.name().equals(filter) ? "" : filter, after, limit),
-                    (merged, page) -> merged.merge(page, limit));
-        }
-        return all;
+        List<Peer> servers = cluster.status().servers();
+        Map<NodeId, Peer> byId = servers.stream().collect(Collectors.toMap(Peer::id, Function.identity()));
+        Function<NodeId, Peer> peer = node -> Objects.requireNonNull(byId.get(node));
+        return MemberQuery.servers(new MemberView(cluster.self(), servers))
+                .ask(node -> pageOf(peer.apply(node), filter, after, limit)
+                        .exceptionallyAsync(
+                                failure -> pageFromDirectory(peer.apply(node), filter, after, limit), executor))
+                .thenApply(replies -> replies
+                        .map(
+                                MemberReplies.Answer::value,
+                                missing -> new SessionPage(0, 0, List.of(), List.of(missing.name())))
+                        .stream()
+                        .reduce(SessionPage.EMPTY, (merged, page) -> merged.merge(page, limit)));
+    }
+
+    private static String filterFor(Peer node, String filter) {
+        return node.name().equals(filter) ? "" : filter;
     }
 
     private CompletionStage<SessionPage> pageOf(Peer node, String filter, String after, int limit) {
         if (node.id().equals(cluster.self())) {
-            return CompletableFuture.completedFuture(localPage(node.name(), filter, after, limit));
+            return CompletableFuture.completedFuture(localPage(node.name(), filterFor(node, filter), after, limit));
         }
-        byte[] request = StringRowJsonCodec.encode(List.of(List.of(filter, after, Integer.toString(limit))));
-        return cluster.rpc()
-                .call(node.id(), SESSION_PAGE, request)
-                .thenApply(reply -> decode(node, reply))
-                .exceptionallyAsync(
-                        failure -> {
-                            SessionPage page = SessionPage.select(entries.of(node, filter).stream(), after, limit);
-                            return new SessionPage(page.total(), page.offset(), page.found(), List.of(node.name()));
-                        },
-                        executor);
+        byte[] request =
+                StringRowJsonCodec.encode(List.of(List.of(filterFor(node, filter), after, Integer.toString(limit))));
+        return cluster.rpc().call(node.id(), SESSION_PAGE, request).thenApply(reply -> decode(node.name(), reply));
+    }
+
+    private SessionPage pageFromDirectory(Peer node, String filter, String after, int limit) {
+        SessionPage page = SessionPage.select(entries.of(node, filterFor(node, filter)).stream(), after, limit);
+        return new SessionPage(page.total(), page.offset(), page.found(), List.of(node.name()));
     }
 
     /** Returns the refused logins and stanzas, the latest first. */
     public CompletionStage<ClusterQueryResult<RefusedLogins>> refused() {
-        CompletionStage<ClusterQueryResult<RefusedLogins>> all =
-                CompletableFuture.completedFuture(ClusterQueryResult.empty());
-        for (Peer node : cluster.status().servers()) {
-            all = all.thenCombine(refusalsOf(node), ClusterQueryResult::merge);
-        }
         // Any guest can cause refused stanzas, so these are the first to be omitted.
         Comparator<RefusedLogins> loginsFirst =
                 Comparator.comparing(refused -> refused.line().cause().equals(LoginJournal.OUT_OF_REACH));
         Comparator<RefusedLogins> byTime =
                 Comparator.comparing(refused -> refused.line().last());
-        return all.thenApply(results -> new ClusterQueryResult<>(
-                results.total(),
-                results.found().stream()
-                        .sorted(loginsFirst.thenComparing(byTime.reversed()))
-                        .limit(MAX_RESULTS)
-                        .sorted(byTime.reversed())
-                        .toList(),
-                results.unresponsive()));
+        return MemberQuery.servers(cluster.members()).ask(this::refusalsOf).thenApply(replies -> {
+            List<String> unresponsive = new ArrayList<>();
+            List<RefusedLogins> all = replies.answers(missing -> unresponsive.add(missing.name())).stream()
+                    .flatMap(answer -> answer.value().stream().map(row -> RefusedLogins.of(answer.name(), row)))
+                    .toList();
+            return new ClusterQueryResult<>(
+                    all.size(),
+                    all.stream()
+                            .sorted(loginsFirst.thenComparing(byTime.reversed()))
+                            .limit(MAX_RESULTS)
+                            .sorted(byTime.reversed())
+                            .toList(),
+                    List.copyOf(unresponsive));
+        });
     }
 
-    private CompletionStage<ClusterQueryResult<RefusedLogins>> refusalsOf(Peer node) {
+    private CompletionStage<List<List<String>>> refusalsOf(NodeId node) {
         byte[] request = new byte[0];
-        CompletionStage<byte[]> reply = node.id().equals(cluster.self())
-                ? CompletableFuture.completedFuture(request).thenApply(this::refusals)
-                : cluster.rpc().call(node.id(), REFUSALS, request);
-        return reply.thenApply(StringRowJsonCodec::decode)
-                .thenApply(rows -> new ClusterQueryResult<>(
-                        rows.size(),
-                        rows.stream()
-                                .map(row -> RefusedLogins.of(node.name(), row))
-                                .toList(),
-                        List.of()))
-                .exceptionally(failure -> new ClusterQueryResult<>(0, List.of(), List.of(node.name())));
+        CompletionStage<byte[]> reply = node.equals(cluster.self())
+                ? CompletableFuture.completedFuture(refusals(request))
+                : cluster.rpc().call(node, REFUSALS, request);
+        return reply.thenApply(StringRowJsonCodec::decode);
     }
 }

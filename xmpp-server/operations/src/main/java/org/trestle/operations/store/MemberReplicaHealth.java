@@ -1,14 +1,13 @@
 package org.trestle.operations.store;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.store.replica.ReplicatedStore;
@@ -23,19 +22,12 @@ record MemberReplicaHealth(NodeId id, String name, @Nullable StoreHealth health)
 
     /** Queries every member that is up for the health of its store. The returned stage never fails. */
     static CompletionStage<List<MemberReplicaHealth>> survey(Cluster cluster, ReplicatedStore store) {
-        List<ClusterStatus.Peer> peers = cluster.status().servers();
-        List<CompletableFuture<MemberReplicaHealth>> answers = new ArrayList<>();
-        for (ClusterStatus.Peer peer : peers) {
-            String name = ClusterQuery.name(peer, peers);
-            answers.add(
-                    peer.up() || peer.id().equals(cluster.self())
-                            ? store.health(peer.id())
-                                    .handle((health, failure) -> new MemberReplicaHealth(peer.id(), name, health))
-                                    .toCompletableFuture()
-                            : CompletableFuture.completedFuture(new MemberReplicaHealth(peer.id(), name, null)));
-        }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .ask(store::health)
+                .thenApply(replies -> replies.map(
+                        answer -> new MemberReplicaHealth(answer.id(), answer.name(), answer.value()),
+                        missing -> new MemberReplicaHealth(missing.id(), missing.name(), null)));
     }
 
     /** Returns the names of these members, separated by commas. */

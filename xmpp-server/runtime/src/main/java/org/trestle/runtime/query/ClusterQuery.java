@@ -2,10 +2,10 @@ package org.trestle.runtime.query;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,8 +15,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberView;
+import org.trestle.cluster.api.NodeId;
 
-/** Sends the same RPC to every member of the cluster, including this node, and collects the replies. Thread-safe. */
+/** A {@link MemberQuery} to all servers, for the RPCs whose replies are rows of text. Thread-safe. */
 public final class ClusterQuery {
     private final Cluster cluster;
     private final LongSupplier nanos;
@@ -63,15 +66,9 @@ public final class ClusterQuery {
                                 .thenApply(StringRowJsonCodec::encode));
     }
 
-    /**
-     * Returns a member's name. If another host has the same name, as clones of one image do, the node ID is appended so
-     * that one reply does not overwrite the other.
-     */
+    /** Returns the key of a member's reply, which is its {@linkplain Peer#uniqueName unique name}. */
     public static String name(Peer member, List<Peer> members) {
-        boolean shared = members.stream()
-                .anyMatch(other ->
-                        other.name().equals(member.name()) && !other.cluster().equals(member.cluster()));
-        return shared ? member.name() + "-" + member.id().value() : member.name();
+        return member.uniqueName(members);
     }
 
     public CompletionStage<Replies> query(String subject) {
@@ -79,36 +76,34 @@ public final class ClusterQuery {
     }
 
     public CompletionStage<Replies> query(String subject, String parameter) {
-        List<Peer> members = cluster.status().servers();
-        CompletionStage<Map<String, List<List<String>>>> all = CompletableFuture.completedFuture(new LinkedHashMap<>());
-        for (Peer member : members) {
-            CompletionStage<Optional<List<List<String>>>> one = one(member, subject, parameter)
-                    .thenApply(Optional::of)
-                    .exceptionally(unresponsive -> Optional.empty());
-            all = all.thenCombine(one, (rows, register) -> {
-                register.ifPresent(reply -> rows.put(name(member, members), reply));
-                return rows;
-            });
-        }
-        return all.thenApply(rows -> new Replies(
-                rows,
-                members.stream()
-                        .map(member -> name(member, members))
-                        .filter(name -> !rows.containsKey(name))
-                        .toList()));
+        MemberView members = new MemberView(cluster.self(), cluster.status().servers());
+        return MemberQuery.servers(members)
+                .ask(node -> one(members, node, subject, parameter))
+                .thenApply(replies -> {
+                    Map<String, List<List<String>>> rows = new LinkedHashMap<>();
+                    List<String> unresponsive = new ArrayList<>();
+                    replies.answers(missing -> unresponsive.add(missing.name()))
+                            .forEach(answer -> rows.put(answer.name(), answer.value()));
+                    // A machine that has rejoined is listed twice until its former membership has been removed.
+                    unresponsive.removeIf(rows::containsKey);
+                    return new Replies(rows, List.copyOf(unresponsive));
+                });
     }
 
-    private CompletionStage<List<List<String>>> one(Peer member, String subject, String parameter) {
+    private CompletionStage<List<List<String>>> one(MemberView members, NodeId node, String subject, String parameter) {
         Function<String, CompletionStage<List<List<String>>>> own = localHandlers.get(subject);
-        if (member.id().equals(cluster.self()) && own != null) {
+        if (node.equals(members.self()) && own != null) {
             return own.apply(parameter);
         }
         long startNanos = nanos.getAsLong();
         return cluster.rpc()
-                .call(member.id(), subject, parameter.getBytes(StandardCharsets.UTF_8))
-                .thenApply(register -> {
-                    onResponse.accept(member.name(), Duration.ofNanos(nanos.getAsLong() - startNanos));
-                    return StringRowJsonCodec.decode(register);
+                .call(node, subject, parameter.getBytes(StandardCharsets.UTF_8))
+                .thenApply(reply -> {
+                    members.all().stream()
+                            .filter(member -> member.id().equals(node))
+                            .forEach(member ->
+                                    onResponse.accept(member.name(), Duration.ofNanos(nanos.getAsLong() - startNanos)));
+                    return StringRowJsonCodec.decode(reply);
                 });
     }
 }

@@ -8,6 +8,7 @@ import java.util.function.IntFunction;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
@@ -40,6 +41,7 @@ public final class TestMembers {
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "self" -> self;
                     case "status" -> status;
+                    case "members" -> new MemberView(self, peers);
                     case "rpc" -> questions;
                     default -> throw new UnsupportedOperationException(method.getName());
                 });

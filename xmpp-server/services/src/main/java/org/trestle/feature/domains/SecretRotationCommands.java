@@ -186,7 +186,7 @@ public final class SecretRotationCommands {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
                     String.join(", ", found.silentNodes())
-                            + " did not answer, and may have connections with the old secret; try again, or add --force. Nothing was changed");
+                            + " did not answer, and may have connections with the old secret; try again when all nodes are up, or add --force. Nothing was changed");
         }
         Await.appliedEverywhere(
                 cluster, node.callBridges().changeSecrets(name, secrets, ComponentSecrets.of(secrets.current())));

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.LatestStoreWritePosition;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
@@ -125,15 +126,15 @@ final class DigestExchange {
     }
 
     private Map<NodeId, ReplicaDigest> ask(Collection<NodeId> peers, String subject, StoreEncoder request) {
-        Map<NodeId, CompletionStage<byte[]>> calls = new HashMap<>();
-        peers.forEach(peer -> calls.put(peer, call(peer, subject, request)));
         Map<NodeId, ReplicaDigest> answers = new HashMap<>();
-        calls.forEach((peer, call) -> {
-            byte[] reply = await(call);
-            if (reply.length > 0) {
-                answers.put(peer, ReplicaDigest.read(new StoreDecoder(reply)));
-            }
-        });
+        // The caller finds a peer without an answer missing from the result, and does not count it as compared.
+        await(MemberQuery.otherServers(cluster.members())
+                        .only(peers::contains)
+                        .ask(peer -> cluster.rpc().callBulk(peer, subject, request.toBytes())))
+                .answers(missing -> LOG.debug("no digest from {}: {}", missing.name(), missing.reason()))
+                .stream()
+                .filter(answer -> answer.value().length > 0)
+                .forEach(answer -> answers.put(answer.id(), ReplicaDigest.read(new StoreDecoder(answer.value()))));
         return answers;
     }
 

@@ -12,6 +12,7 @@ import io.netty.handler.ssl.SslContext;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +27,7 @@ import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.net.EnumMetricCounters;
 import org.trestle.net.ListenerConnectionLimiter;
@@ -273,18 +275,20 @@ public final class SocksProxy implements SharedPortProtocol, AutoCloseable {
     }
 
     private CompletionStage<List<ProxyMessage.Address>> find(String hash) {
-        CompletionStage<List<ProxyMessage.Address>> all =
-                CompletableFuture.completedFuture(withFound(List.of(), cluster.self(), findHere(hash)));
-        for (NodeId node : cluster.members().otherServersUp()) {
-            all = all.thenCombine(
-                    cluster.rpc().call(node, FIND, hash.getBytes(UTF_8)).exceptionally(unreachable -> new byte[0]),
-                    (known, ids) -> withFound(known, node, ids));
-        }
-        return all;
+        // No stream can be relayed through a node that does not answer, so its connections do not count.
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .ask(node -> node.equals(cluster.self())
+                        ? CompletableFuture.completedFuture(findHere(hash))
+                        : cluster.rpc().call(node, FIND, hash.getBytes(UTF_8)))
+                .thenApply(replies -> replies.answers(missing -> {}).stream()
+                        .sorted(Comparator.comparing(answer -> !answer.id().equals(cluster.self())))
+                        .flatMap(answer -> addresses(answer.id(), answer.value()).stream())
+                        .toList());
     }
 
-    private static List<ProxyMessage.Address> withFound(List<ProxyMessage.Address> known, NodeId node, byte[] ids) {
-        List<ProxyMessage.Address> all = new ArrayList<>(known);
+    private static List<ProxyMessage.Address> addresses(NodeId node, byte[] ids) {
+        List<ProxyMessage.Address> all = new ArrayList<>();
         for (ByteBuffer buffer = ByteBuffer.wrap(ids); buffer.remaining() >= Long.BYTES; ) {
             all.add(new ProxyMessage.Address(node, buffer.getLong()));
         }

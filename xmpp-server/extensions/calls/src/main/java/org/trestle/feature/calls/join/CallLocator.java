@@ -9,6 +9,9 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.trestle.base.error.FailureCauses;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.protocol.jid.DomainJid;
@@ -58,28 +61,24 @@ public final class CallLocator {
      */
     CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
         byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
-        List<CompletionStage<List<CallLookupResponse>>> nodes = new ArrayList<>();
         MemberView now = members.get();
-        for (MemberView.Member node : now.servers()) {
-            if (!node.up()) {
-                // Skip a node that is down; its call bridges reconnect to another node and are asked there.
-                continue;
-            }
-            nodes.add(
-                    node.id().equals(now.self())
-                            ? queryLocalBridges(question)
-                            : rpc.call(node.id(), SUBJECT, payload)
-                                    .thenApply(rows -> StringRowJsonCodec.decode(rows).stream()
-                                            .map(CallLookupResponse::of)
-                                            .toList())
-                                    .exceptionally(silent ->
-                                            List.of(CallLookupResponse.noResponse(node.name(), describe(silent)))));
-        }
-        return all(nodes)
-                .thenApply(answers -> answers.stream()
+        return MemberQuery.servers(now)
+                .withoutWaitingForDownMembers()
+                .ask(node -> node.equals(now.self())
+                        ? queryLocalBridges(question)
+                        : rpc.call(node, SUBJECT, payload)
+                                .thenApply(rows -> StringRowJsonCodec.decode(rows).stream()
+                                        .map(CallLookupResponse::of)
+                                        .toList()))
+                .thenApply(replies -> replies.map(MemberReplies.Answer::value, CallLocator::insteadOfAnswer).stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparing(CallLookupResponse::kind))
                         .toList());
+    }
+
+    /** The call bridges of a node that is down reconnect to another node, and are asked there. */
+    private static List<CallLookupResponse> insteadOfAnswer(MemberReplies.Missing<?> node) {
+        return node.isDown() ? List.of() : List.of(CallLookupResponse.noResponse(node.name(), node.reason()));
     }
 
     /** Returns the domain in which the guests of a bridge have their accounts. */
@@ -93,13 +92,9 @@ public final class CallLocator {
                         .ask()
                         .apply(bridge, question.element(guestDomain(bridge.domain())))
                         .thenApply(answer -> CallLookupResponse.of(bridge, answer))
-                        .exceptionally(silent -> CallLookupResponse.noResponse(bridge.domain(), describe(silent))))
+                        .exceptionally(silent ->
+                                CallLookupResponse.noResponse(bridge.domain(), FailureCauses.describe(silent))))
                 .toList());
-    }
-
-    private static String describe(Throwable failure) {
-        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
 
     private static <T> CompletionStage<List<T>> all(List<CompletionStage<T>> stages) {

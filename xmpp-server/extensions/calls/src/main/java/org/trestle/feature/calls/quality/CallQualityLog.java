@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.MemberView;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.NodeRpc;
 
 /**
@@ -85,29 +85,22 @@ public final class CallQualityLog {
 
     /** Asks every node for its records, and merges those of a participant who has moved between nodes. */
     public static CompletionStage<Collected> collect(Cluster cluster) {
-        CompletionStage<Collected> all = CompletableFuture.completedFuture(new Collected(List.of(), List.of()));
-        for (MemberView.Member node : cluster.members().servers()) {
-            CompletionStage<Collected> one = cluster.rpc()
-                    .call(node.id(), SUBJECT, new byte[0])
-                    .thenApply(reply -> new Collected(decode(reply), List.of()))
-                    .exceptionally(unresponsive -> new Collected(List.of(), List.of(node.name())));
-            all = all.thenCombine(one, CallQualityLog::merge);
-        }
-        return all;
+        return MemberQuery.servers(cluster.members())
+                .call(cluster.rpc(), SUBJECT, new byte[0], CallQualityLog::decode)
+                .thenApply(CallQualityLog::merge);
     }
 
-    private static Collected merge(Collected first, Collected second) {
+    private static Collected merge(MemberReplies<List<ParticipantQuality>> replies) {
+        List<String> unresponsive = new ArrayList<>();
         Map<List<String>, ParticipantQuality> merged = new LinkedHashMap<>();
-        Stream.concat(first.participants().stream(), second.participants().stream())
+        replies.values(missing -> unresponsive.add(missing.name())).stream()
+                .flatMap(List::stream)
                 .sorted(Comparator.comparing(ParticipantQuality::updated))
                 .forEach(later -> {
                     ParticipantQuality earlier = merged.remove(later.key());
                     merged.put(later.key(), earlier == null ? later : earlier.followedBy(later));
                 });
-        return new Collected(
-                List.copyOf(merged.values()),
-                Stream.concat(first.unresponsive().stream(), second.unresponsive().stream())
-                        .toList());
+        return new Collected(List.copyOf(merged.values()), List.copyOf(unresponsive));
     }
 
     private static byte[] encode(List<ParticipantQuality> all) {

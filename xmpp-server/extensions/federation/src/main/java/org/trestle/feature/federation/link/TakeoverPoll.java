@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberReplies;
 import org.trestle.feature.federation.policy.DomainPair;
 
 /**
@@ -48,14 +49,10 @@ final class TakeoverPoll {
                 .put((byte) rank.code)
                 .put(key)
                 .array();
-        CompletionStage<Boolean> overruled = CompletableFuture.completedFuture(false);
-        for (NodeId node : cluster.members().otherServersUp()) {
-            overruled = overruled.thenCombine(
-                    cluster.rpc()
-                            .call(node, SUBJECT, request)
-                            .handle((reply, failure) -> failure == null && reply.length == 1 && reply[0] == 1),
-                    Boolean::logicalOr);
-        }
-        return overruled;
+        return MemberQuery.otherServers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .call(cluster.rpc(), SUBJECT, request, reply -> reply.length == 1 && reply[0] == 1)
+                .thenApply(replies -> replies.map(MemberReplies.Answer::value, missing -> false)
+                        .contains(true));
     }
 }

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.trestle.base.budget.BoundedMap;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
 
 /**
@@ -146,19 +147,25 @@ public final class ReplicatedHandledStanzaCounts {
      * previous connection, and completes with the latest state that any of them reports.
      */
     CompletionStage<Optional<InboundStreamState>> claim(String key) {
-        CompletionStage<Optional<InboundStreamState>> latest = release(key).thenApply(reply -> readReply(key, reply));
-        for (NodeId node : cluster.members().otherServersUp()) {
-            CompletableFuture<Optional<InboundStreamState>> answer = new CompletableFuture<>();
-            loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-            cluster.rpc()
-                    .call(node, SUBJECT, key.getBytes(StandardCharsets.UTF_8))
-                    .thenApplyAsync(reply -> readReply(key, reply), loop)
-                    .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
-            latest = latest.thenCombine(
-                    answer,
-                    (one, other) -> Stream.concat(one.stream(), other.stream()).reduce(InboundStreamState::merge));
-        }
-        return latest;
+        CompletionStage<Optional<InboundStreamState>> own = release(key).thenApply(reply -> readReply(key, reply));
+        // A node that does not answer counts as one without a state, because the stream cannot wait for it.
+        return own.thenCombine(
+                MemberQuery.otherServers(cluster.members())
+                        .withoutWaitingForDownMembers()
+                        .ask(node -> claimFrom(node, key)),
+                (here, replies) -> Stream.concat(Stream.of(here), replies.values(missing -> {}).stream())
+                        .flatMap(Optional::stream)
+                        .reduce(InboundStreamState::merge));
+    }
+
+    private CompletionStage<Optional<InboundStreamState>> claimFrom(NodeId node, String key) {
+        CompletableFuture<Optional<InboundStreamState>> answer = new CompletableFuture<>();
+        loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        cluster.rpc()
+                .call(node, SUBJECT, key.getBytes(StandardCharsets.UTF_8))
+                .thenApplyAsync(reply -> readReply(key, reply), loop)
+                .whenComplete((state, failure) -> answer.complete(failure == null ? state : Optional.empty()));
+        return answer;
     }
 
     private CompletionStage<byte[]> release(String key) {
