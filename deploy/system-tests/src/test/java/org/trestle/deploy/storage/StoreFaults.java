@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -21,6 +22,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.trestle.deploy.support.AdminSocket;
 import org.trestle.deploy.support.Await;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.ProcessCluster;
@@ -128,10 +130,13 @@ public final class StoreFaults {
     public static void verifyCopies(ProcessCluster cluster, int number) {
         awaitCompleteCopies(cluster);
         NodeProcess node = cluster.node(number);
-        // A member that lags is not compared, which is no failure. A difference makes the command fail.
-        Await.untilTrue(
-                Await.TIMEOUT,
-                () -> node + " compares its store with both other nodes",
-                () -> !node.command("xmpp", "store", "verify").contains("was not compared"));
+        // A member that lags or answers late is not compared, so the command is repeated. A difference makes it fail.
+        Await.untilTrue(Await.TIMEOUT, () -> node + " compares its store with both other nodes", () -> {
+            AdminSocket.Answer answer = Objects.requireNonNull(node.tryCommand("xmpp", "store", "verify"));
+            if (!answer.succeeded() && !answer.text().contains("(no answer)")) {
+                throw new AssertionError(node + ": " + answer.text());
+            }
+            return !answer.text().contains("was not compared");
+        });
     }
 }

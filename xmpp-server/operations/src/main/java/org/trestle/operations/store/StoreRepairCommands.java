@@ -71,14 +71,44 @@ final class StoreRepairCommands {
                             + ". \"xmpp cluster status\" shows both, and how to choose one");
         }
         if (store.head() != null) {
-            for (MemberReplicaHealth member : survey()) {
-                if (!member.id().equals(cluster.self()) && !result.matching().contains(member.id())) {
-                    request.progress(
-                            "WARNING: the copy on " + member.name() + " was not compared (" + member.state() + ")");
-                }
-            }
+            requireOthersChecked(request, result, String.join("; ", lines));
         }
         return new Confirmation(lines);
+    }
+
+    /** Fails if a member is damaged or silent. One that is still copying knows that itself, and only causes a warning. */
+    private void requireOthersChecked(ConsoleRequest request, StoreVerification result, String checked)
+            throws ConsoleException {
+        List<String> damaged = new ArrayList<>();
+        List<String> silent = new ArrayList<>();
+        for (MemberReplicaHealth member : survey()) {
+            StoreHealth health = member.health();
+            if (member.id().equals(cluster.self()) || result.matching().contains(member.id())) {
+                continue;
+            }
+            if (result.damaged().contains(member.id())
+                    || (health != null && !health.isComplete() && health.state() != StoreHealth.State.CATCHING_UP)) {
+                damaged.add(member.name());
+            } else if (health == null) {
+                silent.add(member.name());
+            } else {
+                request.progress(
+                        "WARNING: the copy on " + member.name() + " was not compared (" + member.state() + ")");
+            }
+        }
+        if (!damaged.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "the copy on " + String.join(", ", damaged) + " is damaged, and is rebuilt from the other members; "
+                            + "\"xmpp store status\" shows the progress. The command " + checked);
+        }
+        if (!silent.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "the copy on " + String.join(", ", silent)
+                            + " was not compared (no answer); repeat the command when "
+                            + "\"xmpp cluster status\" shows all nodes up. The command " + checked);
+        }
     }
 
     private String names(Set<NodeId> members) {

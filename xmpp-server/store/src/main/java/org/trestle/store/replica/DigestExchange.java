@@ -142,13 +142,18 @@ final class DigestExchange {
      * Makes a peer inspect the structure of its file, so that it marks itself as damaged if it has lost rows.
      *
      * @param pause runs between the steps
+     * @return whether the peer has inspected its whole file without a failure
      */
-    void inspect(long history, NodeId peer, Runnable pause) {
+    boolean inspect(long history, NodeId peer, Runnable pause) {
         for (Cursor cursor = Cursor.START; cursor != null; pause.run()) {
             byte[] reply = await(call(peer, INSPECT, cursor.write(request(history, 0))));
+            if (reply.length == 0) {
+                return false;
+            }
             StoreDecoder in = new StoreDecoder(reply);
-            cursor = reply.length > 0 && in.flag() ? Cursor.read(in) : null;
+            cursor = in.flag() ? Cursor.read(in) : null;
         }
+        return true;
     }
 
     private CompletionStage<byte[]> call(NodeId peer, String subject, StoreEncoder request) {

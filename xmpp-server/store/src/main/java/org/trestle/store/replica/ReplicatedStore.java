@@ -273,14 +273,15 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /**
-     * Reads this node's whole replica at full speed, and compares its digests with the other members. Each member that
-     * finds damage on the way begins its repair. Blocks, and throws {@link StoreException} if the replica is incomplete.
+     * Reads this node's whole replica at full speed, and compares its digests with the other members, which check their
+     * files and indexes too. Each member that finds damage on the way begins its repair.
+     * Blocks, and throws {@link StoreException} if the replica is incomplete.
      *
      * @param step runs after each step of a few milliseconds, for example to report progress
      */
     public StoreVerification verify(Runnable step) {
         LatestStoreWritePosition head = head();
-        return head == null ? StoreVerification.EMPTY : scrubber.verify(head.history(), step);
+        return head == null ? StoreVerification.EMPTY : scrubber.verify(head.history(), true, step);
     }
 
     /**

@@ -104,7 +104,7 @@ final class StoreScrubber {
         }
         BoundedExecutors.supply(executor, () -> {
                     queued.set(false);
-                    return verify(head.history(), new Pacer());
+                    return verify(head.history(), false, new Pacer()); // Each member's own scrub checks its file.
                 })
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
@@ -135,10 +135,14 @@ final class StoreScrubber {
         return health.isComplete() || (health.state() == StoreHealth.State.DAMAGED && health.writable());
     }
 
-    /** Verifies the replica on the caller's thread. Members that may have to repair theirs are asked to scrub it. */
-    StoreVerification verify(long history, Runnable pause) {
+    /**
+     * Verifies the replica on the caller's thread. Members that may have to repair theirs are asked to scrub it.
+     *
+     * @param checksPeers see {@link VerificationPass#verify}
+     */
+    StoreVerification verify(long history, boolean checksPeers, Runnable pause) {
         boolean differedBefore = worker.health().problem() != null;
-        StoreVerification result = pass(history, pause).verify();
+        StoreVerification result = pass(history, pause).verify(checksPeers);
         // A node that already knows of its difference does not ask, or two such nodes would ask each other forever.
         if (!differedBefore) {
             for (NodeId peer : result.differing()) {

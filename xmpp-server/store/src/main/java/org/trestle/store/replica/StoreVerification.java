@@ -11,6 +11,7 @@ import org.trestle.cluster.api.NodeId;
  * @param damage why this node's replica is damaged, or null if it is intact
  * @param matching the members whose whole replica has the same digests
  * @param differing the members whose replica differs, although neither replica shows damage
+ * @param damaged the members that have reported damage in their replica
  * @param surplus a lower bound for the records that this replica has and a differing member lacks
  * @param deficit a lower bound for the records that a differing member has and this replica lacks
  */
@@ -19,13 +20,15 @@ public record StoreVerification(
         @Nullable String damage,
         Set<NodeId> matching,
         Set<NodeId> differing,
+        Set<NodeId> damaged,
         long surplus,
         long deficit) {
 
-    public static final StoreVerification EMPTY = new StoreVerification(0, null, Set.of(), Set.of(), 0, 0);
+    public static final StoreVerification EMPTY = new StoreVerification(0, null, Set.of(), Set.of(), Set.of(), 0, 0);
 
     public StoreVerification {
         matching = Set.copyOf(matching);
         differing = Set.copyOf(differing);
+        damaged = Set.copyOf(damaged);
     }
 }

@@ -60,6 +60,11 @@ final class VerificationPass {
     private final Set<NodeId> matching;
     private final Set<NodeId> differing = new HashSet<>();
     private final Set<NodeId> inspected = new HashSet<>();
+    private final Set<NodeId> damagedPeers = new HashSet<>();
+
+    /** How much the peers read for a range in which they agree with this replica. */
+    private Depth peerDepth = Depth.RECORDS;
+
     private long records;
     private long surplus;
     private long deficit;
@@ -83,10 +88,21 @@ final class VerificationPass {
         this.matching = new HashSet<>(peers);
     }
 
-    /** Reads the whole replica, and records the result in its health. */
-    StoreVerification verify() {
+    /**
+     * Reads the whole replica, and records the result in its health.
+     *
+     * @param checksPeers whether each peer checks its file and its indexes too. Without that, a match says only that the peer
+     *     has the same records, and not that its clients can read them
+     */
+    StoreVerification verify(boolean checksPeers) {
         try {
             inspectOwnFile();
+            if (checksPeers) {
+                peerDepth = Depth.RECORDS_AND_INDEXES;
+                inspected.addAll(peers);
+                // A peer that breaks its inspection off may have found damage, and is not compared in any case.
+                matching.removeIf(peer -> !exchange.inspect(history, peer, pause));
+            }
             forEachRecordRange(Depth.RECORDS_AND_INDEXES, range -> {
                 records += compare(range, true);
                 return true;
@@ -188,6 +204,8 @@ final class VerificationPass {
         digests.peers().forEach((peer, answer) -> {
             if (answer.verified() && !answer.damaged()) {
                 others.put(peer, answer.digest());
+            } else if (answer.damaged()) {
+                damagedPeers.add(peer);
             }
         });
         matching.removeIf(peer -> !own.equals(others.get(peer)));
@@ -215,11 +233,11 @@ final class VerificationPass {
     }
 
     /**
-     * Collects the digests of a range. The peers read only their records, because each member's own pass checks its indexes. A peer whose
-     * digest differs may be damaged without knowing it. It therefore inspects its file, once in a pass, and answers again with its indexes.
+     * Collects the digests of a range. A peer whose digest differs may be damaged without knowing it. It therefore inspects its file,
+     * once in a pass, and answers again with its indexes.
      */
     private Digests collectAndInspect(DigestRange range) {
-        Digests digests = exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, Depth.RECORDS, peers);
+        Digests digests = exchange.collect(history, range, Depth.RECORDS_AND_INDEXES, peerDepth, peers);
         peers.retainAll(digests.peers().keySet());
         List<NodeId> suspects = digests.peers().entrySet().stream()
                 .filter(peer -> !peer.getValue().damaged()
@@ -269,7 +287,7 @@ final class VerificationPass {
 
     private StoreVerification result(@Nullable String damage) {
         return new StoreVerification(
-                records, damage, damage == null ? matching : Set.of(), differing, surplus, deficit);
+                records, damage, damage == null ? matching : Set.of(), differing, damagedPeers, surplus, deficit);
     }
 
     /**

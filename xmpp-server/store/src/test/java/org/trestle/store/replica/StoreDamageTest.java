@@ -179,13 +179,17 @@ final class StoreDamageTest extends StoreFixture {
         assertEquals(Set.of(cluster.node(1).id), verify(0).matching());
     }
 
-    @Test
-    void aVerificationReadsOnlyTheRecordsOfOtherMembers() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"entries", "entries_by_peer"})
+    void aVerificationChecksTheIndexesOfOtherMembers(String index) throws Exception {
         fill(2);
-        StoreFileEditor.loseRow(cluster.node(1), "entries_by_peer");
+        List<String> expected = content(0);
+        StoreFileEditor.loseRow(cluster.node(1), index);
 
+        assertEquals(Set.of(), verify(0).matching());
+        awaitComplete(1);
+        assertEquals(expected, content(1));
         assertEquals(Set.of(cluster.node(1).id), verify(0).matching());
-        assertTrue(verifyAndRepair(1));
     }
 
     @Test
