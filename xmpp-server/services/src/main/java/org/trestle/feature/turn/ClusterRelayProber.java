@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
@@ -80,12 +81,43 @@ public final class ClusterRelayProber {
             for (Protocol transport : transports) {
                 if (transport != Protocol.TLS
                         || (first.relay().tlsPort() != 0 && other.relay().tlsPort() != 0)) {
-                    RelayProbeResult verdict = probe.run(target(first, transport), target(other, transport));
+                    ProbeTarget source = target(first, transport);
+                    ProbeTarget destination = target(other, transport);
+                    RelayProbeResult verdict = ambiguity(List.of(first, other), relays.all(), transport)
+                            .orElseGet(() -> probe.run(source, destination));
                     results.add(new ProbeReport(first.name(), other.name(), transport, verdict));
                 }
             }
         }
         return results;
+    }
+
+    /**
+     * Returns a failure if a running relay has the address of a probed one. An answer from that address could come from either, as
+     * in containers that all have the same private address.
+     */
+    static Optional<RelayProbeResult> ambiguity(
+            List<ClusterRelayRegistry.KnownRelay> probed,
+            List<ClusterRelayRegistry.KnownRelay> all,
+            Protocol transport) {
+        for (ClusterRelayRegistry.KnownRelay each : probed) {
+            for (ClusterRelayRegistry.KnownRelay twin : all) {
+                if (twin.alive()
+                        && !twin.relay().node().equals(each.relay().node())
+                        && hostOf(twin).equals(hostOf(each))
+                        && portOf(twin, transport) == portOf(each, transport)) {
+                    return Optional.of(new RelayProbeResult(
+                            RelayProbeResult.Outcome.NOTHING_ARRIVED,
+                            "the relays of " + each.name() + " and " + twin.name() + " both announce " + hostOf(each)
+                                    + " port " + portOf(each, transport)
+                                    + ", so at most one of them can be reached. Run "
+                                    + "\"turn public-ip <address>\" on each node, with the address of its machine",
+                            -1,
+                            0));
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private ClusterRelayRegistry.KnownRelay named(String name) throws ConsoleException {
@@ -100,18 +132,26 @@ public final class ClusterRelayProber {
 
     private static ProbeTarget target(ClusterRelayRegistry.KnownRelay known, Protocol transport)
             throws ConsoleException {
-        // Prefer the relay's private address, because many NATs do not let a node reach the public addresses of its own
-        // site. Public addresses are tested by the separate probe from outside.
-        String direct = known.relay().directHost();
-        InetAddress host = NetUtil.createInetAddressFromIpAddressString(
-                direct.isEmpty() ? known.relay().host() : direct);
+        InetAddress host = NetUtil.createInetAddressFromIpAddressString(hostOf(known));
         if (host == null) {
             throw new ConsoleException("the relay of " + known.name() + " does not announce an IP address, but "
                     + known.relay().host());
         }
-        int port = transport == Protocol.TLS
+        return new ProbeTarget(known.name(), new InetSocketAddress(host, portOf(known, transport)), transport);
+    }
+
+    /**
+     * Prefers the relay's private address, because many NATs do not let a node reach the public addresses of its own site. Public
+     * addresses are tested by the separate probe from outside.
+     */
+    private static String hostOf(ClusterRelayRegistry.KnownRelay known) {
+        String direct = known.relay().directHost();
+        return direct.isEmpty() ? known.relay().host() : direct;
+    }
+
+    private static int portOf(ClusterRelayRegistry.KnownRelay known, Protocol transport) {
+        return transport == Protocol.TLS
                 ? known.relay().tlsPort()
                 : known.relay().port();
-        return new ProbeTarget(known.name(), new InetSocketAddress(host, port), transport);
     }
 }

@@ -234,6 +234,14 @@ public final class TurnCommands {
         ReadBarrier.await(cluster, request);
         String from = request.argumentOrNull(0);
         String to = request.argumentOrNull(1);
+        if (to == null) {
+            turn.relays().stream()
+                    .filter(each -> !each.name().equals(from)
+                            && !(each.alive() && each.relay().accepting()))
+                    .forEach(
+                            each -> request.progress("WARNING: the relay of " + each.name() + " is not probed, because "
+                                    + (each.alive() ? "it accepts no allocations" : "its node is down")));
+        }
         return turn.probe(from == null ? "" : from, to == null ? "" : to, List.of(Protocol.values()));
     }
 }
