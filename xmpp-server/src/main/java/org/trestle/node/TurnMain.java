@@ -231,7 +231,7 @@ public final class TurnMain {
             NodeOptions config, RelayAddressPlan plan, SniKeyManager keys, Supplier<CredentialSnapshot> credentials)
             throws ConsoleException {
         return Await.local(
-                EmbeddedTurnRelay.start(
+                EmbeddedTurnRelay.startStandalone(
                         plan,
                         new EmbeddedTurnRelay.Dependencies(
                                 config.turn().realmOrDefault(),

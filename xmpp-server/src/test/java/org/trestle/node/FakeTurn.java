@@ -15,6 +15,7 @@ import org.trestle.feature.turn.ReplicatedTurnCredentialStore;
 import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.xmpp.XmppAdminOperations;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
+import org.trestle.runtime.relay.RelayCapacity;
 import org.trestle.runtime.relay.TestRelays;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.settings.LocalNodeSettings;
@@ -95,6 +96,11 @@ final class FakeTurn implements TurnAdminOperations {
     @Override
     public RelayEventLogger journal() {
         return journal;
+    }
+
+    @Override
+    public @Nullable RelayCapacity capacity() {
+        return null;
     }
 
     @Override

@@ -35,10 +35,12 @@ final class EpollRelaySockets implements RelaySockets {
     private @Nullable InetAddress ipv4;
     private @Nullable InetAddress ipv6;
     private final UdpSocket.Options options;
+    private final RelayFileBudget files;
     private @Nullable Relay relay;
 
-    EpollRelaySockets(DatagramBatcher loop, NetSettings settings) {
+    EpollRelaySockets(DatagramBatcher loop, NetSettings settings, RelayFileBudget files) {
         this.loop = loop;
+        this.files = files;
         this.ipv4 = settings.relayIpv4();
         this.ipv6 = settings.relayIpv6();
         this.options = new UdpSocket.Options(false, true, true, settings.icmp(), settings.socketBuffer());
@@ -66,14 +68,26 @@ final class EpollRelaySockets implements RelaySockets {
     }
 
     @Override
+    public boolean admitsPort() {
+        return files.admitsPort() || countRefusal();
+    }
+
+    /** Counts a refusal for lack of files, and returns false. */
+    private boolean countRefusal() {
+        loop.counters().add(NetCounters.Count.REFUSED_FILES, 1);
+        return false;
+    }
+
+    @Override
     public @Nullable RelaySocket bind(AddressFamily family, int port) {
         InetAddress address = address(family);
-        if (address == null) {
+        if (address == null || !files.tryAcquireForPort()) {
             return null;
         }
         try {
-            return new UdpRelaySocket(loop, relay(), new InetSocketAddress(address, port), options);
-        } catch (IOException taken) {
+            return new UdpRelaySocket(loop, relay(), new InetSocketAddress(address, port), options, files);
+        } catch (IOException unavailable) {
+            files.release();
             return null;
         }
     }
@@ -81,10 +95,16 @@ final class EpollRelaySockets implements RelaySockets {
     @Override
     public @Nullable TcpRelayListenSocket listen(AddressFamily family, int port) {
         InetAddress address = address(family);
-        if (address == null) {
+        if (address == null || !files.tryAcquireForPort()) {
             return null;
         }
-        EpollServerSocketChannel channel = new EpollServerSocketChannel(netty(family));
+        EpollServerSocketChannel channel;
+        try {
+            channel = SocketCreation.checked(() -> new EpollServerSocketChannel(netty(family)));
+        } catch (IOException outOfFiles) {
+            files.release();
+            return null;
+        }
         channel.config().setReuseAddress(true);
         channel.config().setReusePort(true);
         TcpRelayListener listener = new TcpRelayListener(port, address, channel);
@@ -94,6 +114,7 @@ final class EpollRelaySockets implements RelaySockets {
                                 new AcceptBackoff(LoggerFactory.getLogger(RelayServer.class), "connections"), () -> {}),
                         new PeerAcceptor(listener));
         ChannelFuture registered = ((EventLoop) loop.executor()).register(channel);
+        channel.closeFuture().addListener(_ -> files.release());
         ChannelFuture bound = channel.bind(new InetSocketAddress(address, port));
         if (!registered.isSuccess() || !bound.isSuccess()) {
             channel.close();
@@ -103,9 +124,18 @@ final class EpollRelaySockets implements RelaySockets {
     }
 
     @Override
-    public void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
+    public boolean connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
         TcpRelayListener listener = (TcpRelayListener) from;
-        EpollSocketChannel channel = new EpollSocketChannel(netty(peer.family()));
+        if (!files.tryAcquireForPeer()) {
+            return countRefusal();
+        }
+        EpollSocketChannel channel;
+        try {
+            channel = SocketCreation.checked(() -> new EpollSocketChannel(netty(peer.family())));
+        } catch (IOException outOfFiles) {
+            files.releaseForPeer();
+            return countRefusal();
+        }
         channel.config().setReuseAddress(true);
         try {
             // Enable SO_REUSEPORT, because the allocation's listening socket is already bound to the same address and
@@ -113,17 +143,20 @@ final class EpollRelaySockets implements RelaySockets {
             ((Socket) channel.fd()).setReusePort(true);
         } catch (IOException e) {
             channel.unsafe().closeForcibly();
+            files.releaseForPeer();
             loop.executor().execute(() -> outcome.connected(null));
-            return;
+            return true;
         }
         channel.config().setConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
         prepare(channel);
         ((EventLoop) loop.executor()).register(channel);
+        channel.closeFuture().addListener(_ -> files.releaseForPeer());
         TransportAddress direct = relay().directRoutes().destinationFor(peer.high(), peer.low(), peer.port());
         TransportAddress to = direct == null ? peer : direct.withPort(peer.port());
         channel.connect(to.socketAddress(), new InetSocketAddress(listener.address, listener.port()))
                 .addListener(done -> ((EventLoop) loop.executor())
                         .execute(() -> outcome.connected(done.isSuccess() ? opened(channel) : null)));
+        return true;
     }
 
     private TcpPeer opened(Channel channel) {
@@ -190,8 +223,15 @@ final class EpollRelaySockets implements RelaySockets {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             Channel channel = (Channel) message;
+            if (!files.tryAcquireForPeer()) {
+                countRefusal();
+                channel.unsafe().closeForcibly();
+                return;
+            }
             prepare(channel);
-            ((EventLoop) loop.executor()).register(channel).addListener(done -> {
+            ChannelFuture registered = ((EventLoop) loop.executor()).register(channel);
+            channel.closeFuture().addListener(_ -> files.releaseForPeer());
+            registered.addListener(done -> {
                 if (done.isSuccess() && channel.isActive()) {
                     relay().fromPeer(listener, opened(channel));
                 } else {

@@ -57,7 +57,9 @@ public final class NetCounters {
          * Connections closed because they buffered too much data. Either one connection exceeded its own limit, or all
          * connections together exceeded {@link NetLimits#bufferBytes()}.
          */
-        SHED
+        SHED,
+        /** Allocations and connections that were refused because the relay had no open file left. */
+        REFUSED_FILES
     }
 
     private final AtomicLongArray values = new AtomicLongArray(Count.values().length);

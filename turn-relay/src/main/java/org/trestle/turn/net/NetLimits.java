@@ -20,6 +20,7 @@ package org.trestle.turn.net;
  *     needs more memory.
  * @param bufferBytes the maximum memory for the queued output and incomplete input of all TCP and TLS connections
  *     together
+ * @param maxFiles the maximum number of open files for client connections, relayed ports and peer connections together
  */
 public record NetLimits(
         int maxConnections,
@@ -31,10 +32,11 @@ public record NetLimits(
         int maxDtlsHandshakes,
         int dtlsHellosPerSecond,
         int maxUnauthenticated,
-        long bufferBytes) {
+        long bufferBytes,
+        int maxFiles) {
 
     public static final NetLimits DEFAULTS =
-            new NetLimits(20_000, 4_000, 10, 30, 4_096, 262_144, 256, 2_000, 20_000, 1L << 30);
+            new NetLimits(20_000, 4_000, 10, 30, 4_096, 262_144, 256, 2_000, 20_000, 1L << 30, Integer.MAX_VALUE);
 
     /** Returns a copy that allows {@code connections} in total and {@code perAddress} from one address. */
     public NetLimits withConnections(int connections, int perAddress) {
@@ -48,7 +50,8 @@ public record NetLimits(
                 maxDtlsHandshakes,
                 dtlsHellosPerSecond,
                 maxUnauthenticated,
-                bufferBytes);
+                bufferBytes,
+                maxFiles);
     }
 
     /**
@@ -66,7 +69,27 @@ public record NetLimits(
                 maxDtlsHandshakes,
                 dtlsHellosPerSecond,
                 maxUnauthenticated,
-                bufferBytes);
+                bufferBytes,
+                maxFiles);
+    }
+
+    /**
+     * Returns a copy that fits into this number of open files. Connections get at most half, because each needs another file for
+     * its relayed port or its peer.
+     */
+    public NetLimits withFiles(int files) {
+        return new NetLimits(
+                Math.min(maxConnections, files / 2),
+                maxConnectionsPerAddress,
+                handshakeSeconds,
+                unauthenticatedSeconds,
+                unauthenticatedFrameBytes,
+                writeBufferBytes,
+                maxDtlsHandshakes,
+                dtlsHellosPerSecond,
+                Math.min(maxUnauthenticated, files / 8),
+                bufferBytes,
+                files);
     }
 
     public NetLimits {

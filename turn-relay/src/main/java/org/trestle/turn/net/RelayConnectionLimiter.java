@@ -94,7 +94,7 @@ final class RelayConnectionLimiter {
         long more = refused.getAndSet(0) - 1;
         String reason = tooMany == NetCounters.Count.REFUSED_TOTAL
                 ? "there are " + limits.maxConnections()
-                        + " connections already (trestle.turn.limits.connections raises this, up to one per 64 KiB of heap)"
+                        + " connections already (trestle.turn.limits.connections raises this, up to one per 64 KiB of heap and to half of the relay's open files)"
                 : "this address has " + limits.maxConnectionsPerAddress()
                         + " connections already (trestle.turn.limits.connections-per-address raises this; "
                         + "behind a load balancer, set trestle.turn.proxies so that it can report the client's "

@@ -45,6 +45,7 @@ final class RelayEventLoop {
     private final IoEventLoop executor;
     private final NetSettings settings;
     private final RelayConnectionLimiter connections;
+    private final RelayFileBudget files;
     private final NetCounters counters = new NetCounters();
     private final DatagramBatcher datagrams;
     private final Relay relay;
@@ -65,9 +66,10 @@ final class RelayEventLoop {
         this.executor = executor;
         this.settings = settings;
         this.connections = shared.connections();
+        this.files = shared.files();
         this.secret = shared.random().nextLong();
         this.datagrams = new DatagramBatcher(executor, counters);
-        this.sockets = new EpollRelaySockets(datagrams, settings);
+        this.sockets = new EpollRelaySockets(datagrams, settings, files);
         this.relay = new Relay(
                 index, shared.dependencyFactory().of(index, sockets, shared.neighbours(), executor), shared.random());
         sockets.setRelay(relay);
@@ -88,6 +90,7 @@ final class RelayEventLoop {
     /** The objects that all event loops of a relay share. */
     record Shared(
             RelayConnectionLimiter connections,
+            RelayFileBudget files,
             RelayServer.DependencyFactory dependencyFactory,
             CrossLoopRequestForwarder neighbours,
             SecureRandom random) {}
@@ -147,8 +150,8 @@ final class RelayEventLoop {
      */
     InetSocketAddress listenTcp(InetSocketAddress address) throws IOException {
         boolean ipv6 = address.getAddress() instanceof Inet6Address;
-        EpollServerSocketChannel channel =
-                new EpollServerSocketChannel(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET);
+        EpollServerSocketChannel channel = SocketCreation.checked(
+                () -> new EpollServerSocketChannel(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET));
         channel.config().setReuseAddress(true);
         channel.config().setReusePort(true);
         channel.pipeline()
@@ -217,6 +220,10 @@ final class RelayEventLoop {
     private void serve(
             Channel channel, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
         NetCounters.Count refused = connections.acquire(client);
+        if (refused == null && !files.tryAcquireForClient()) {
+            connections.release(client);
+            refused = NetCounters.Count.REFUSED_FILES;
+        }
         if (refused != null) {
             counters.add(refused, 1);
             channel.close();
@@ -252,6 +259,7 @@ final class RelayEventLoop {
         TransportAddress counted = channel.attr(COUNTED).getAndSet(null);
         if (counted != null) {
             connections.release(counted);
+            files.release();
             counters.add(NetCounters.Count.CONNECTIONS_NOW, -1);
         }
     }

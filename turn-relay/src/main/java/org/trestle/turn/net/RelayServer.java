@@ -56,9 +56,15 @@ public final class RelayServer {
     private final EventLoopGroup group;
     private final List<RelayEventLoop> loops;
     private final RelayConnectionLimiter connections;
+    private final RelayFileBudget files;
     private final List<NetSettings.Listener> listeners = new CopyOnWriteArrayList<>();
 
-    private RelayServer(EventLoopGroup group, List<RelayEventLoop> loops, RelayConnectionLimiter connections) {
+    private RelayServer(
+            EventLoopGroup group,
+            List<RelayEventLoop> loops,
+            RelayConnectionLimiter connections,
+            RelayFileBudget files) {
+        this.files = files;
         this.group = group;
         this.loops = loops;
         this.connections = connections;
@@ -79,9 +85,10 @@ public final class RelayServer {
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 settings.loops(), new DefaultThreadFactory("turn", true), EpollIoHandler.newFactory());
         RelayConnectionLimiter connections = new RelayConnectionLimiter(settings.limits(), System::nanoTime);
+        RelayFileBudget files = new RelayFileBudget(settings.limits().maxFiles());
         CrossLoopForwarder passing = new CrossLoopForwarder();
         RelayEventLoop.Shared shared =
-                new RelayEventLoop.Shared(connections, dependencyFactory, passing, new SecureRandom());
+                new RelayEventLoop.Shared(connections, files, dependencyFactory, passing, new SecureRandom());
         List<CompletableFuture<RelayEventLoop>> createdLoops = new ArrayList<>();
         for (int i = 0; i < settings.loops(); i++) {
             int index = i;
@@ -99,7 +106,7 @@ public final class RelayServer {
                     List<RelayEventLoop> loops = new ArrayList<>();
                     createdLoops.forEach(loop -> loop.thenAccept(loops::add));
                     passing.setLoops(loops);
-                    return new RelayServer(group, List.copyOf(loops), connections).listen(settings.listeners());
+                    return new RelayServer(group, List.copyOf(loops), connections, files).listen(settings.listeners());
                 })
                 .whenComplete((server, failure) -> {
                     if (failure != null) {
@@ -201,6 +208,11 @@ public final class RelayServer {
     /** Returns the number of open client connections over TCP, TLS and DTLS. */
     public int connections() {
         return connections.total();
+    }
+
+    /** Returns the number of open files that {@link NetLimits#maxFiles} limits. */
+    public int openFiles() {
+        return files.used();
     }
 
     /** Returns the bytes that all connections currently buffer, which {@link NetLimits#bufferBytes} limits. */

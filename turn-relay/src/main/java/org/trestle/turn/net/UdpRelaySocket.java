@@ -17,13 +17,23 @@ final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
     private final Relay relay;
     private final UdpSocket socket;
+    private final RelayFileBudget files;
     private final @Nullable InetSocketAddress[] peers = new InetSocketAddress[ADDRESS_CACHE_SIZE];
     private final @Nullable TransportAddress[] addresses = new TransportAddress[ADDRESS_CACHE_SIZE];
 
-    UdpRelaySocket(DatagramBatcher loop, Relay relay, InetSocketAddress local, UdpSocket.Options options)
+    private boolean isClosed;
+
+    /** @param files has been charged for this socket, which releases the file when it closes */
+    UdpRelaySocket(
+            DatagramBatcher loop,
+            Relay relay,
+            InetSocketAddress local,
+            UdpSocket.Options options,
+            RelayFileBudget files)
             throws IOException {
         super(local.getPort());
         this.relay = relay;
+        this.files = files;
         this.socket = UdpSocket.open(loop, local, options, this);
     }
 
@@ -63,6 +73,10 @@ final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
     @Override
     public void close() {
-        socket.close();
+        if (!isClosed) {
+            isClosed = true;
+            files.release();
+            socket.close();
+        }
     }
 }

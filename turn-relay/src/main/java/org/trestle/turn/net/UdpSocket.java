@@ -91,7 +91,8 @@ public final class UdpSocket implements EpollIoHandle {
     public static UdpSocket open(DatagramBatcher loop, InetSocketAddress local, Options options, Receiver receiver)
             throws IOException {
         boolean ipv6 = local.getAddress() instanceof Inet6Address;
-        LinuxSocket socket = LinuxSocket.newSocketDgram(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET);
+        LinuxSocket socket = SocketCreation.checked(
+                () -> LinuxSocket.newSocketDgram(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET));
         UdpSocket opened;
         try {
             if (ipv6) {

@@ -154,7 +154,12 @@ final class AllocateHandler {
         RelayRefusal full = dependencies.quotas().acquire(account, client);
         if (full != null) {
             endpoints.close(reserved == null ? null : reserved.socket());
-            refuse(request, full);
+            refuse(request, full, "");
+            return;
+        }
+        if (reserved == null && !dependencies.sockets().admitsPort()) {
+            dependencies.quotas().release(account, client);
+            refuse(request, RelayRefusal.NO_PORTS, RelayRefusal.NO_FILES);
             return;
         }
         Allocation allocation = allocations.create(request);
@@ -166,7 +171,7 @@ final class AllocateHandler {
         }
         if (noSocket != null) {
             dependencies.quotas().release(account, client);
-            refuse(request, noSocket);
+            refuse(request, noSocket, "");
             return;
         }
         begin(request, parsed, allocation);
@@ -176,15 +181,15 @@ final class AllocateHandler {
      * Refuses a request or, if this relay is full, redirects it to a relay with free capacity. RFC 8656 section 7.2
      * allows a redirect at any point.
      */
-    private void refuse(AuthenticatedRequest request, RelayRefusal reason) {
+    private void refuse(AuthenticatedRequest request, RelayRefusal reason, String detail) {
         boolean full = reason == RelayRefusal.NO_PORTS || reason == RelayRefusal.TOTAL_QUOTA;
         TransportAddress other = full
                 ? dependencies.alternates().alternateWithCapacity(request.leg().fiveTuple())
                 : null;
         if (other == null) {
-            answers.refuse(request, reason, "");
+            answers.refuse(request, reason, detail);
         } else {
-            redirect(request, RelayRefusal.FULL, reason.description(), other);
+            redirect(request, RelayRefusal.FULL, detail.isEmpty() ? reason.description() : detail, other);
         }
     }
 

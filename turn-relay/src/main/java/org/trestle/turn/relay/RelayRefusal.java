@@ -53,6 +53,9 @@ public enum RelayRefusal {
     FULL(ErrorCode.TRY_ALTERNATE, "this relay is full and another relay has free capacity"),
     DRAINING_ALONE(ErrorCode.INSUFFICIENT_CAPACITY, "this relay is being drained and no alternate relay is known");
 
+    /** The detail of a {@link #NO_PORTS} whose cause is the limit of open files. */
+    static final String NO_FILES = "the relay has used up its share of the open files; raise LimitNOFILE or ulimit -n";
+
     private final ErrorCode code;
     private final String description;
 

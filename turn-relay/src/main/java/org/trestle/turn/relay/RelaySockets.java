@@ -20,15 +20,19 @@ public interface RelaySockets {
      */
     boolean canSetDontFragment();
 
+    /** Returns whether the relay has an open file left for another relayed port. If not, it counts a refusal. */
+    boolean admitsPort();
+
     /**
      * Returns a UDP socket bound to {@code port} on the relay's address of {@code family}, or null if the port is in
-     * use.
+     * use or no file can be opened.
      */
     @Nullable
     RelaySocket bind(AddressFamily family, int port);
 
     /**
-     * Returns a TCP socket that listens on {@code port} with SO_REUSEADDR, or null if the port is in use (RFC 6062).
+     * Returns a TCP socket that listens on {@code port} with SO_REUSEADDR, or null if the port is in use or no
+     * file can be opened (RFC 6062).
      */
     @Nullable
     TcpRelayListenSocket listen(AddressFamily family, int port);
@@ -37,8 +41,10 @@ public interface RelaySockets {
      * Connects from the address of {@code from} to {@code peer} (RFC 6062 section 5.2). Calls {@code outcome} exactly
      * once, asynchronously on the event loop and within 30 s (RFC 6062 section 5.2), with null on any
      * failure.
+     *
+     * @return false if the relay has no open file left; {@code outcome} is then not called
      */
-    void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome);
+    boolean connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome);
 
     /** Receives the result of a connection attempt exactly once. */
     interface ConnectCallback {

@@ -94,7 +94,7 @@ final class TcpPeerHandler {
         } else if (own.size() >= dependencies.settings().maxConnections()) {
             answers.refuse(request, RelayRefusal.TOO_MANY_PERMISSIONS, "");
         } else {
-            connect(new PendingConnect(request), listener, open(allocation, peer));
+            connect(request, listener, open(allocation, peer));
         }
     }
 
@@ -118,8 +118,12 @@ final class TcpPeerHandler {
         }
     }
 
-    private void connect(PendingConnect pending, TcpRelayListenSocket listener, Link link) {
-        dependencies.sockets().connect(listener, link.peer, connection -> connected(pending, link, connection));
+    private void connect(AuthenticatedRequest request, TcpRelayListenSocket listener, Link link) {
+        PendingConnect pending = new PendingConnect(request);
+        if (!dependencies.sockets().connect(listener, link.peer, connection -> connected(pending, link, connection))) {
+            links.remove(link.id);
+            answers.refuse(request, RelayRefusal.NO_PORTS, RelayRefusal.NO_FILES);
+        }
     }
 
     private void connected(PendingConnect pending, Link link, @Nullable PeerConnection connection) {

@@ -39,7 +39,7 @@ final class HostileClientsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        NetLimits limits = new NetLimits(60, 40, 60, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30);
+        NetLimits limits = new NetLimits(60, 40, 60, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30, 1_000);
         relay = new TestRelay(1, limits, TurnTls.of(new TestKeys("relay.test").keys()), 40_000);
     }
 
@@ -127,7 +127,10 @@ final class HostileClientsTest {
     @Test
     void silentConnectionIsClosed() throws Exception {
         try (TestRelay hasty = new TestRelay(
-                        1, new NetLimits(60, 40, 1, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
+                        1,
+                        new NetLimits(60, 40, 1, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30, 1_000),
+                        null,
+                        44_000);
                 Socket socket = new Socket(TestRelay.LOOPBACK, hasty.tcp.getPort())) {
             socket.setSoTimeout(ClientConnection.SECONDS * 1000);
             assertEquals(-1, socket.getInputStream().read());
@@ -138,7 +141,10 @@ final class HostileClientsTest {
     @Test
     void connectionWithoutAllocationIsClosed() throws Exception {
         try (TestRelay hasty = new TestRelay(
-                        1, new NetLimits(60, 40, 60, 5, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
+                        1,
+                        new NetLimits(60, 40, 60, 5, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30, 1_000),
+                        null,
+                        44_000);
                 ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(hasty.tcp)) {
             link.send(new TurnClient(link).request(StunMethod.BINDING, w -> {}, false));
             new TurnClient(link).received();

@@ -12,8 +12,8 @@ import org.trestle.base.address.TransportAddress;
 final class RelayConnectionLimiterTest {
 
     private long now;
-    private final RelayConnectionLimiter connections =
-            new RelayConnectionLimiter(new NetLimits(3, 2, 10, 30, 4096, 262_144, 16, 100, 1_000, 1L << 30), () -> now);
+    private final RelayConnectionLimiter connections = new RelayConnectionLimiter(
+            new NetLimits(3, 2, 10, 30, 4096, 262_144, 16, 100, 1_000, 1L << 30, 1_000), () -> now);
 
     @Test
     void countsTogetherAndPerAddress() {

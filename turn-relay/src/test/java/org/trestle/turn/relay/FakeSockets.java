@@ -107,7 +107,13 @@ final class FakeSockets implements RelaySockets {
     }
 
     @Override
-    public void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
+    public boolean admitsPort() {
+        return true;
+    }
+
+    @Override
+    public boolean connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
         connecting.add(new Connecting(from, peer, outcome));
+        return true;
     }
 }

@@ -55,6 +55,7 @@ public final class EmbeddedTurnRelay {
 
     private final RelayServer server;
     private final Dependencies dependencies;
+    private final RelayCapacity capacity;
     private final AccountQuotas quotas;
     private final PortPool ports;
     private final PeerRules peers;
@@ -84,6 +85,7 @@ public final class EmbeddedTurnRelay {
     private EmbeddedTurnRelay(
             RelayServer server,
             Dependencies dependencies,
+            RelayCapacity capacity,
             AccountQuotas quotas,
             PortPool ports,
             PeerRules peers,
@@ -92,6 +94,7 @@ public final class EmbeddedTurnRelay {
         this.network = network;
         this.server = server;
         this.dependencies = dependencies;
+        this.capacity = capacity;
         this.quotas = quotas;
         this.ports = ports;
         this.peers = peers;
@@ -125,10 +128,20 @@ public final class EmbeddedTurnRelay {
     /** Opens the ports. Fails with a message about the first port that cannot be bound. */
     public static CompletionStage<EmbeddedTurnRelay> start(
             RelayAddressPlan plan, Dependencies dependencies, RelayClock clock) {
+        return start(plan, dependencies, clock, RelayCapacity.besideOtherServices(plan.config()));
+    }
+
+    /** Starts a relay that has its process to itself. */
+    public static CompletionStage<EmbeddedTurnRelay> startStandalone(RelayAddressPlan plan, Dependencies dependencies) {
+        return start(plan, dependencies, RelayClock.SYSTEM, RelayCapacity.standalone(plan.config()));
+    }
+
+    private static CompletionStage<EmbeddedTurnRelay> start(
+            RelayAddressPlan plan, Dependencies dependencies, RelayClock clock, RelayCapacity capacity) {
         TurnConfig config = plan.config();
         TurnConfig.Quotas limits = config.quotas();
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(
-                limits.allocations(),
+                capacity.allocations(),
                 limits.allocationsPerUser(),
                 limits.allocationsPerAddress(),
                 limits.bytesPerUser(),
@@ -148,7 +161,7 @@ public final class EmbeddedTurnRelay {
             Placement placement = new Placement(plan, List.copyOf(plan.relayed()));
             PeerRules peers = RelaySettingsFactory.peers(plan, dependencies, ports, placement.own(network));
             return RelayServer.start(
-                            RelaySettingsFactory.net(plan),
+                            RelaySettingsFactory.net(plan, capacity),
                             TurnTls.of(dependencies.keys()),
                             (loop, sockets, neighbours, executor) -> new Relay.Dependencies(
                                     settings,
@@ -163,11 +176,22 @@ public final class EmbeddedTurnRelay {
                                     dependencies.journal(),
                                     clock,
                                     allocator))
-                    .thenApply(server ->
-                            new EmbeddedTurnRelay(server, dependencies, quotas, ports, peers, placement, network))
+                    .thenApply(server -> {
+                        logCapacity(capacity);
+                        return new EmbeddedTurnRelay(
+                                server, dependencies, capacity, quotas, ports, peers, placement, network);
+                    })
                     .thenCompose(relay -> relay.applyRoutes().thenApply(applied -> relay));
         } catch (GeneralSecurityException | IOException unusable) {
             return CompletableFuture.failedFuture(unusable);
+        }
+    }
+
+    private static void logCapacity(RelayCapacity capacity) {
+        if (capacity.lacksFiles()) {
+            log.warn("{}; {}", capacity.text(), RelayCapacity.REMEDY);
+        } else {
+            log.info("{}", capacity.text());
         }
     }
 
@@ -244,10 +268,11 @@ public final class EmbeddedTurnRelay {
     }
 
     /**
-     * Returns the load in percent: the utilization of the allocation quota or of the relay ports, whichever is higher.
+     * Returns the load in percent: the utilization of the allocation quota, the relay ports or the open files, whichever is highest.
      */
     public int load() {
-        return load(quotas.total(), quotas.maxAllocations(), ports.inUse(), ports.size());
+        return Math.max(
+                load(quotas.total(), quotas.maxAllocations(), ports.inUse(), ports.size()), capacity.load(openFiles()));
     }
 
     public static int load(int allocations, int maxAllocations, int ports, int maxPorts) {
@@ -266,6 +291,15 @@ public final class EmbeddedTurnRelay {
     /** Returns the number of open client connections over TCP, TLS and DTLS. */
     public int connections() {
         return server.connections();
+    }
+
+    public RelayCapacity capacity() {
+        return capacity;
+    }
+
+    /** Returns the number of files that are open for clients and peers. */
+    public int openFiles() {
+        return server.openFiles();
     }
 
     public long bufferedBytes() {

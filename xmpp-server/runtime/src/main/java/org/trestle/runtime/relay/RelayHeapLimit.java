@@ -30,7 +30,7 @@ public final class RelayHeapLimit {
     private RelayHeapLimit() {}
 
     /** Returns the configured limits, reduced to what the memory of this process allows. */
-    public static NetLimits limits(TurnConfig config) {
+    static NetLimits limits(TurnConfig config) {
         return limits(config.limits(), NodeMemory.heapPercent(100));
     }
 

@@ -42,7 +42,7 @@ final class RelaySettingsFactory {
         return listeners;
     }
 
-    static NetSettings net(RelayAddressPlan plan) {
+    static NetSettings net(RelayAddressPlan plan, RelayCapacity capacity) {
         return new NetSettings(
                 listeners(plan),
                 plan.relayIpv4(),
@@ -50,7 +50,7 @@ final class RelaySettingsFactory {
                 Runtime.getRuntime().availableProcessors(),
                 NetSettings.DEFAULT_SOCKET_BUFFER,
                 plan.config().icmp(),
-                RelayHeapLimit.limits(plan.config()),
+                capacity.limits(),
                 from -> plan.config().proxies().stream().anyMatch(network -> network.contains(from)));
     }
 

@@ -1,5 +1,6 @@
 package org.trestle.feature.turn;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.trestle.feature.turn.ClusterRelayProber.ProbeReport;
@@ -7,6 +8,7 @@ import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.runtime.relay.RelayCapacity;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
@@ -31,6 +33,22 @@ final class RelayDiagnostics {
     }
 
     List<DiagnosticFinding> now() throws ConsoleException {
+        List<DiagnosticFinding> findings = new ArrayList<>(forwarding());
+        RelayCapacity capacity = turn.capacity();
+        if (capacity != null) {
+            findings.add(
+                    capacity.lacksFiles()
+                            ? new DiagnosticFinding(
+                                    Layer.SERVICE,
+                                    Set.of(),
+                                    capacity.text(),
+                                    RelayCapacity.REMEDY + ", or lower the quota")
+                            : DiagnosticFinding.verified(Layer.MACHINE, Set.of(), capacity.text()));
+        }
+        return findings;
+    }
+
+    private List<DiagnosticFinding> forwarding() throws ConsoleException {
         List<KnownRelay> alive = turn.relays().stream()
                 .filter(known -> known.alive() && known.relay().accepting())
                 .toList();

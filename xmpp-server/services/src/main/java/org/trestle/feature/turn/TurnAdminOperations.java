@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.ServiceState;
+import org.trestle.runtime.relay.RelayCapacity;
 import org.trestle.runtime.settings.LocalTurnSettings;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -55,6 +56,10 @@ public interface TurnAdminOperations {
 
     /** Returns the current status of the relay. */
     RelayStatus status();
+
+    /** Returns the capacity of this node's relay, or null if it is not running. */
+    @Nullable
+    RelayCapacity capacity();
 
     /**
      * Returns the number of allocations that have ended since the node started because the relay stopped using an

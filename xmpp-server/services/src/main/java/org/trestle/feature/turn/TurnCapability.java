@@ -76,8 +76,11 @@ public final class TurnCapability {
             .alarm(
                     ExternalTurnAlarms.RELAY_CREDENTIALS_REFUSED,
                     "A TURN server refuses the credentials that the cluster issues or stores for it.")
-            .limits(() ->
-                    List.of(TurnMeters.TURN_CONNECTIONS, RelayHeapLimit.TURN_BUFFERS, TurnMeters.TURN_ALLOCATIONS))
+            .limits(() -> List.of(
+                    TurnMeters.TURN_CONNECTIONS,
+                    RelayHeapLimit.TURN_BUFFERS,
+                    TurnMeters.TURN_ALLOCATIONS,
+                    TurnMeters.TURN_FILES))
             .contacts((node, parts) -> new ExternalTurnServerStore(
                             node.cluster().tables())
                     .list().stream()

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.runtime.relay.RelayCapacity;
 import org.trestle.runtime.relay.RelayHeapLimit;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.NetLimits;
@@ -27,12 +28,18 @@ public final class TurnMeters implements AutoCloseable {
     public static final LimitedResource TURN_CONNECTIONS = LimitedResource.count(
                     "turn-connections",
                     "TURN connections",
-                    "raise trestle.turn.limits.connections, or " + LimitedResource.HOSTILE_PEERS)
+                    "raise trestle.turn.limits.connections and the limit of open files, or "
+                            + LimitedResource.HOSTILE_PEERS)
             .setBy("trestle.turn.limits.connections");
 
     public static final LimitedResource TURN_ALLOCATIONS = LimitedResource.count(
-                    "turn-allocations", "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays")
+                    "turn-allocations",
+                    "TURN allocations",
+                    "raise trestle.turn.quotas.allocations and the limit of open files, or run more relays")
             .setBy("trestle.turn.quotas.allocations");
+    public static final LimitedResource TURN_FILES = LimitedResource.count(
+                    "turn-files", "the open files of the TURN relay", RelayCapacity.REMEDY + ", or run more relays")
+            .setBy("LimitNOFILE");
 
     private final TurnService turn;
     private final MeterRegistry registry;
@@ -69,12 +76,13 @@ public final class TurnMeters implements AutoCloseable {
     }
 
     /**
-     * Registers the usage and limit metrics for the relay's connections, buffers and allocations. The relay keeps its
+     * Registers the usage and limit metrics for the relay's connections, buffers, allocations and files. The relay keeps its
      * own counts of what it refused at these limits. Those counts are copied into the metrics whenever a usage metric
      * is read.
      */
     private void budgets() {
-        NetLimits limits = RelayHeapLimit.limits(turn.config());
+        RelayCapacity capacity = RelayCapacity.besideOtherServices(turn.config());
+        NetLimits limits = capacity.limits();
         budget(
                 TURN_CONNECTIONS,
                 turn::connections,
@@ -87,7 +95,8 @@ public final class TurnMeters implements AutoCloseable {
                 () -> Arrays.stream(Transport.values())
                         .mapToLong(turn::allocations)
                         .sum(),
-                turn.config().quotas().allocations());
+                capacity.allocations());
+        budget(TURN_FILES, turn::openFiles, limits.maxFiles(), NetCounters.Count.REFUSED_FILES);
     }
 
     private void budget(LimitedResource resource, LongSupplier used, long limit, NetCounters.Count... refusals) {

@@ -31,6 +31,7 @@ import org.trestle.runtime.relay.NatBypassRoutePlanner;
 import org.trestle.runtime.relay.RelayAddressPlan;
 import org.trestle.runtime.relay.RelayAddressPlanner;
 import org.trestle.runtime.relay.RelayAddressTracker;
+import org.trestle.runtime.relay.RelayCapacity;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
@@ -480,6 +481,17 @@ public final class TurnService implements TurnAdminOperations {
     int connections() {
         EmbeddedTurnRelay running = relay.relay();
         return running == null ? 0 : running.connections();
+    }
+
+    @Override
+    public @Nullable RelayCapacity capacity() {
+        EmbeddedTurnRelay running = relay.relay();
+        return running == null ? null : running.capacity();
+    }
+
+    int openFiles() {
+        EmbeddedTurnRelay running = relay.relay();
+        return running == null ? 0 : running.openFiles();
     }
 
     long bufferedBytes() {

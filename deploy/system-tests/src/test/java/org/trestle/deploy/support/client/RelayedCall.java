@@ -145,6 +145,15 @@ public final class RelayedCall implements AutoCloseable {
         return code(ask(writer.end()));
     }
 
+    /** Sends data to the peer of the channel that was bound last. Its length must be a multiple of four. */
+    public void sendOnLatestChannel(byte[] data) throws IOException {
+        ByteBuf frame = Unpooled.buffer()
+                .writeShort(nextChannel - 1)
+                .writeShort(data.length)
+                .writeBytes(data);
+        socket.getOutputStream().write(ByteBufUtil.getBytes(frame));
+    }
+
     /** Returns the error code, or 0 if the allocation succeeded. */
     public int code() {
         return code;
