@@ -3,6 +3,7 @@ package org.trestle.runtime.process;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,13 +20,14 @@ import org.trestle.runtime.shell.BuildInfo;
  * The builds of Trestle and Java that are installed at one moment. An update of either takes effect only when a process
  * restarts, so every process reports it until then.
  *
- * @param java identifies the build of Java; empty if its files are missing
+ * @param java identifies the build of Java; empty if its files are missing, and null if they could not be read
  */
-public record InstalledSoftware(BuildInfo trestle, String java) {
+public record InstalledSoftware(BuildInfo trestle, @Nullable String java) {
     private static final Logger log = LoggerFactory.getLogger(InstalledSoftware.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
     private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
     private static final InstalledSoftware RUNNING = read(BuildInfo.CURRENT, JAVA_HOME);
+    private static final AtomicReference<@Nullable String> LAST_FOUND = new AtomicReference<>();
 
     static InstalledSoftware read(BuildInfo trestle, Path javaHome) {
         try {
@@ -36,14 +38,24 @@ public record InstalledSoftware(BuildInfo trestle, String java) {
                     trestle,
                     Files.getLastModifiedTime(classes) + " " + Files.size(classes) + " "
                             + (Files.exists(release) ? Files.readString(release) : ""));
-        } catch (IOException removed) {
+        } catch (NoSuchFileException removed) {
             return new InstalledSoftware(trestle, "");
+        } catch (IOException unreadable) {
+            return new InstalledSoftware(trestle, null);
         }
     }
 
-    /** Describes the updates since this process has started, or returns null if there are none. Reads files. */
+    /**
+     * Describes the updates since this process has started, or returns null if there are none. Reads files. While they are
+     * unreadable, as at the limit of open files, the previous result remains.
+     */
     public static @Nullable String pendingUpdate() {
-        return RUNNING.differenceTo(read(BuildInfo.installed(), JAVA_HOME));
+        BuildInfo trestle = BuildInfo.installed();
+        InstalledSoftware installed = trestle == null ? null : read(trestle, JAVA_HOME);
+        if (installed != null && installed.java != null) {
+            LAST_FOUND.set(RUNNING.differenceTo(installed));
+        }
+        return LAST_FOUND.get();
     }
 
     @Nullable
@@ -52,7 +64,7 @@ public record InstalledSoftware(BuildInfo trestle, String java) {
         if (!installed.trestle.equals(trestle)) {
             differences.add(trestle.text() + " is running, but " + installed.trestle.text() + " is installed");
         }
-        if (!installed.java.equals(java)) {
+        if (java != null && installed.java != null && !installed.java.equals(java)) {
             differences.add("Java " + Runtime.version() + " is running, but has been "
                     + (installed.java.isEmpty() ? "removed" : "updated"));
         }

@@ -58,6 +58,19 @@ final class InstalledSoftwareTest {
         assertEquals(JAVA + "updated", pending(BUILD));
     }
 
+    /** A directory in place of a file cannot be read, even by root. */
+    @Test
+    void anUnreadableFileIsNeitherARemovalNorAnUpdate() throws IOException {
+        Files.delete(java.resolve("release"));
+        Files.createDirectory(java.resolve("release"));
+        assertNull(pending(BUILD));
+
+        Path lib = java.resolve("lib");
+        assertEquals(new BuildInfo("development", null), BuildInfo.tryRead(lib));
+        Files.createDirectory(lib.resolve("build.properties"));
+        assertNull(BuildInfo.tryRead(lib));
+    }
+
     @Test
     void aRemovedJavaIsPending() throws IOException {
         Files.delete(classes);
