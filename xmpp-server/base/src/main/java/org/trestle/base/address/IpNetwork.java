@@ -10,8 +10,10 @@ import java.net.UnknownHostException;
  *
  * @param text the network in CIDR notation
  * @param prefix the prefix length within the 128-bit form
+ * @param isEmpty whether this is {@code ::ffff:0:0/96}. Operators list that network to exclude IPv4 addresses in IPv6 form, and
+ *     do not mean all of IPv4. No address keeps that form here, so it contains none. A longer prefix names IPv4 addresses.
  */
-public record IpNetwork(String text, long high, long low, int prefix) {
+public record IpNetwork(String text, long high, long low, int prefix, boolean isEmpty) {
     private static final int IPV4_BITS = 96;
 
     public IpNetwork {
@@ -24,7 +26,7 @@ public record IpNetwork(String text, long high, long low, int prefix) {
     public static IpNetwork of(InetAddress address, int bits) {
         TransportAddress ip = TransportAddress.of(address, 0);
         int prefix = ip.isIpv4() ? bits + IPV4_BITS : bits;
-        return new IpNetwork(address.getHostAddress() + "/" + bits, ip.high(), ip.low(), prefix);
+        return new IpNetwork(address.getHostAddress() + "/" + bits, ip.high(), ip.low(), prefix, false);
     }
 
     /**
@@ -54,7 +56,9 @@ public record IpNetwork(String text, long high, long low, int prefix) {
         }
         try {
             TransportAddress ip = TransportAddress.of(InetAddress.getByAddress(octets), 0);
-            return new IpNetwork(text, ip.high(), ip.low(), octets.length == 4 ? prefix + IPV4_BITS : prefix);
+            return octets.length == 4
+                    ? new IpNetwork(text, ip.high(), ip.low(), prefix + IPV4_BITS, false)
+                    : new IpNetwork(text, ip.high(), ip.low(), prefix, ip.isIpv4() && prefix == IPV4_BITS);
         } catch (UnknownHostException impossible) {
             throw new IllegalArgumentException(text, impossible);
         }
@@ -72,7 +76,7 @@ public record IpNetwork(String text, long high, long low, int prefix) {
 
     /** Returns whether this network contains an address of the same family, given in the 128-bit form. */
     public boolean contains(long otherHigh, long otherLow) {
-        if (prefix < IPV4_BITS && TransportAddress.isIpv4(otherHigh, otherLow)) {
+        if (isEmpty || (prefix < IPV4_BITS && TransportAddress.isIpv4(otherHigh, otherLow))) {
             return false;
         }
         if (prefix <= 64) {

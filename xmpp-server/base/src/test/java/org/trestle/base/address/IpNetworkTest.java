@@ -26,6 +26,14 @@ final class IpNetworkTest {
         "2001:db8::/33, 2001:db8:7fff::1, true",
         "2001:db8::/33, 2001:db8:8000::1, false",
         "::/0, 10.0.0.1, false",
+        "::ffff:0:0/96, 10.1.2.3, false",
+        "::ffff:0.0.0.0/96, 198.51.100.1, false",
+        "0:0:0:0:0:FFFF:0:0/96, 198.51.100.1, false",
+        "::ffff:10.0.0.0/96, 10.1.2.3, false",
+        "::ffff:0:0/96, ::ffff:10.1.2.3, false",
+        "::ffff:0:0/96, 2001:db8::1, false",
+        "::ffff:0:0/95, 10.1.2.3, false",
+        "64:ff9b::/96, 64:ff9b::a01:203, true",
         "::ffff:10.0.0.0/104, 10.1.2.3, true",
     })
     void matchesAddresses(String network, String peer, boolean inside) throws UnknownHostException {

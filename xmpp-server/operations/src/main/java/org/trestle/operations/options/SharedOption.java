@@ -93,7 +93,7 @@ record SharedOption(String name, String digest, Source source, String shown) {
     private static String asNetwork(String text) {
         try {
             IpNetwork network = IpNetwork.of(text);
-            return network.high() + ":" + network.low() + "/" + network.prefix();
+            return network.isEmpty() ? "::ffff:0:0/96" : network.high() + ":" + network.low() + "/" + network.prefix();
         } catch (IllegalArgumentException other) {
             return text;
         }
