@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -161,22 +161,28 @@ public final class DnsResolver {
     }
 
     private static InetAddress[] found(CompletionStage<List<Record>> ipv4, CompletionStage<List<Record>> ipv6) {
-        CompletionStage<List<Record>> both = ipv4.exceptionally(none -> List.of())
-                .thenCombine(ipv6.exceptionally(none -> List.of()), (some, more) -> {
-                    List<Record> all = new ArrayList<>(some);
-                    all.addAll(more);
-                    return all;
-                });
+        // Each family has its own timeout. Behind a dead resolver, the denial of one takes longer than the other's
+        // addresses.
+        CompletableFuture<InetAddress[]> both = orNone(ipv4)
+                .thenCombine(
+                        orNone(ipv6),
+                        (some, more) -> Stream.concat(some.stream(), more.stream())
+                                .map(DnsResolver::address)
+                                .toArray(InetAddress[]::new));
         try {
-            return both.toCompletableFuture().get(ADDRESSES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
-                    .map(DnsResolver::address)
-                    .toArray(InetAddress[]::new);
-        } catch (ExecutionException | TimeoutException unknown) {
+            return both.get();
+        } catch (ExecutionException unknown) {
             return new InetAddress[0];
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             return new InetAddress[0];
         }
+    }
+
+    private static CompletableFuture<List<Record>> orNone(CompletionStage<List<Record>> lookup) {
+        return lookup.exceptionally(none -> List.of())
+                .toCompletableFuture()
+                .completeOnTimeout(List.of(), ADDRESSES_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     public static InetAddress address(Record record) {

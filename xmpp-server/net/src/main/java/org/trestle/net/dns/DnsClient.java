@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.trestle.base.budget.BoundedExecutors;
 import org.xbill.DNS.Cache;
 import org.xbill.DNS.DClass;
@@ -22,14 +23,17 @@ import org.xbill.DNS.Resolver;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
+import org.xbill.DNS.hosts.HostsFileParser;
 import org.xbill.DNS.lookup.LookupResult;
 import org.xbill.DNS.lookup.LookupSession;
+import org.xbill.DNS.lookup.NoSuchRRSetException;
 
 /**
  * Looks up records wherever the C library would get an answer. Answers are cached for at most a minute. Thread-safe.
  *
  * <p>The resolvers are tried in order, in two rounds. The first is brief, so that a dead resolver costs little, and uses EDNS,
  * so that large answers need no TCP. The second asks as the C library does: with the full timeout, and without EDNS.
+ * In the first round only the first resolver may deny a name, because a slow one may know names that the later ones do not.
  */
 public final class DnsClient {
     /** Handles replies and timeouts. The library would otherwise use the common pool. */
@@ -40,6 +44,7 @@ public final class DnsClient {
     private static final int MAX_CACHE_SECONDS = 60;
 
     private final Function<InetSocketAddress, Resolver> transports;
+    private final Supplier<HostsFileParser> hostsFile;
     private final Cache cache = new Cache(DClass.IN);
 
     public DnsClient() {
@@ -48,7 +53,13 @@ public final class DnsClient {
 
     /** @param transports creates the object that sends queries to a server */
     public DnsClient(Function<InetSocketAddress, Resolver> transports) {
+        this(transports, HostsFileParser::new);
+    }
+
+    /** @param hostsFile is called for each lookup, because a parser notices a change only after minutes */
+    DnsClient(Function<InetSocketAddress, Resolver> transports, Supplier<HostsFileParser> hostsFile) {
         this.transports = transports;
+        this.hostsFile = hostsFile;
         cache.setMaxCache(MAX_CACHE_SECONDS);
         cache.setMaxNCache(MAX_CACHE_SECONDS);
     }
@@ -61,21 +72,33 @@ public final class DnsClient {
         if (config.servers().isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("no resolver is set"));
         }
+        HostsFileParser hosts = hostsFile.get();
+        if (hasOnlyOtherFamily(hosts, name, type)) {
+            return CompletableFuture.failedFuture(new NoSuchRRSetException(name, type));
+        }
         List<Resolver> attempts = new ArrayList<>();
-        config.servers().forEach(server -> attempts.add(new Attempt(transport(config, server, BRIEF_TIMEOUT))));
-        config.servers().forEach(server -> attempts.add(new Attempt(withoutEdns(config, server, config.timeout()))));
-        ExtendedResolver all = new ExtendedResolver(attempts);
-        all.setRetries(1);
-        // The attempts have their own timeouts, and this one must not omit the last of them.
-        all.setTimeout(config.timeout().plus(BRIEF_TIMEOUT).multipliedBy(attempts.size()));
+        config.servers().forEach(server -> attempts.add(transport(config, server, BRIEF_TIMEOUT)));
+        config.servers().forEach(server -> attempts.add(withoutEdns(config, server, config.timeout())));
         return LookupSession.builder()
-                .resolver(all)
+                .resolver(new TwoRounds(attempts))
                 .executor(REPLIES)
                 .cache(cache)
-                .defaultHostsFileParser()
+                .hostsFileParser(hosts)
                 .build()
                 .lookupAsync(name, type)
                 .thenApply(LookupResult::getRecords);
+    }
+
+    /** Like the C library, this client asks DNS for no address of a name that the hosts file has. */
+    private static boolean hasOnlyOtherFamily(HostsFileParser hosts, Name name, int type) {
+        try {
+            return (type == Type.A || type == Type.AAAA)
+                    && hosts.getAddressForHost(name, type).isEmpty()
+                    && hosts.getAddressForHost(name, type == Type.A ? Type.AAAA : Type.A)
+                            .isPresent();
+        } catch (IOException unreadable) {
+            return false;
+        }
     }
 
     /** Sends one brief query to one server, and bypasses the cache. Returns any reply, and fails if there is none. */
@@ -107,24 +130,53 @@ public final class DnsClient {
         return CompletableFuture.completedFuture(query).thenCompose(same -> transport.sendAsync(same, executor));
     }
 
-    /** Fails for a reply that says nothing about the name, because dnsjava tries the next resolver only after a failure. */
-    private static final class Attempt extends ExtendedResolver {
-        Attempt(Resolver transport) {
-            super(List.of(transport));
+    /** Makes the attempts of both rounds in order, until one has an answer. */
+    private static final class TwoRounds extends ExtendedResolver {
+        private final int attempts;
+
+        /** @param transports those of the first round, followed by as many of the second */
+        TwoRounds(List<Resolver> transports) {
+            super(transports);
+            attempts = transports.size();
         }
 
         @Override
         public CompletionStage<Message> sendAsync(Message query, Executor executor) {
-            return DnsClient.send(getResolver(0), query, executor).thenCompose(reply -> {
-                int code = reply.getRcode();
-                if (code == Rcode.NXDOMAIN || (code == Rcode.NOERROR && !isReferral(reply))) {
-                    return CompletableFuture.completedFuture(reply);
-                }
-                return CompletableFuture.failedFuture(new IOException(
-                        code == Rcode.NOERROR
-                                ? "the resolver offers no recursion"
-                                : "the resolver answers " + Rcode.string(code)));
-            });
+            return attempt(0, query, executor);
+        }
+
+        private CompletionStage<Message> attempt(int index, Message query, Executor executor) {
+            int secondRound = attempts / 2;
+            return DnsClient.send(getResolver(index), query, executor)
+                    .thenCompose(TwoRounds::requireAnswer)
+                    .handle((reply, failure) -> {
+                        if (failure != null) {
+                            return index + 1 < attempts
+                                    ? attempt(index + 1, query, executor)
+                                    : CompletableFuture.<Message>failedFuture(failure);
+                        }
+                        return index > 0 && index < secondRound && isNegative(reply)
+                                ? attempt(secondRound, query, executor)
+                                : CompletableFuture.completedFuture(reply);
+                    })
+                    .thenCompose(outcome -> outcome);
+        }
+
+        /** Fails for a reply that says nothing about the name. */
+        private static CompletionStage<Message> requireAnswer(Message reply) {
+            int code = reply.getRcode();
+            if (code == Rcode.NXDOMAIN || (code == Rcode.NOERROR && !isReferral(reply))) {
+                return CompletableFuture.completedFuture(reply);
+            }
+            return CompletableFuture.failedFuture(new IOException(
+                    code == Rcode.NOERROR
+                            ? "the resolver offers no recursion"
+                            : "the resolver answers " + Rcode.string(code)));
+        }
+
+        private static boolean isNegative(Message reply) {
+            return reply.getRcode() == Rcode.NXDOMAIN
+                    || reply.getSection(Section.ANSWER).isEmpty();
         }
 
         private static boolean isReferral(Message reply) {

@@ -9,14 +9,19 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.channels.UnsupportedAddressTypeException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.base.error.FailureCauses;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -27,6 +32,7 @@ import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
+import org.xbill.DNS.hosts.HostsFileParser;
 import org.xbill.DNS.lookup.NoSuchDomainException;
 
 final class DnsClientTest {
@@ -44,7 +50,8 @@ final class DnsClientTest {
         SLOW,
         REJECTING_EDNS,
         IGNORING_EDNS,
-        DENYING
+        DENYING,
+        WITHOUT_DATA
     }
 
     /** Answers at once with what the server would have sent within the timeout. */
@@ -77,7 +84,9 @@ final class DnsClientTest {
                                 case REJECTING_EDNS -> getEDNS() == null ? Rcode.NOERROR : Rcode.FORMERR;
                                 default -> Rcode.NOERROR;
                             });
-            if (reply.getRcode() == Rcode.NOERROR && server != Server.WITHOUT_RECURSION) {
+            if (server == Server.WITHOUT_DATA) {
+                reply.getHeader().setFlag(Flags.RA);
+            } else if (reply.getRcode() == Rcode.NOERROR && server != Server.WITHOUT_RECURSION) {
                 reply.addRecord(RECORD, Section.ANSWER);
             }
             return CompletableFuture.completedFuture(reply);
@@ -108,6 +117,39 @@ final class DnsClientTest {
         for (Server old : List.of(Server.SLOW, Server.REJECTING_EDNS, Server.IGNORING_EDNS)) {
             assertEquals(List.of(RECORD), lookUp(Server.SILENT, old), old.name());
         }
+    }
+
+    @Test
+    void aLaterResolverCannotDenyANameThatASlowOneKnows() {
+        for (Server old : List.of(Server.SLOW, Server.REJECTING_EDNS, Server.IGNORING_EDNS)) {
+            assertEquals(List.of(RECORD), lookUp(old, Server.DENYING), old.name());
+            assertEquals(List.of(RECORD), lookUp(Server.SILENT, old, Server.WITHOUT_DATA), old.name());
+        }
+        assertInstanceOf(
+                NoSuchDomainException.class,
+                assertThrows(CompletionException.class, () -> lookUp(Server.SILENT, Server.DENYING, Server.GOOD))
+                        .getCause());
+    }
+
+    @Test
+    void theHostsFileOverridesBothFamilies(@TempDir Path directory) throws IOException {
+        Path hosts = Files.writeString(
+                directory.resolve("hosts"), "192.0.2.7 four.example.test\n2001:db8::7 six.example.test\n");
+        ResolvConf config = ResolvConf.of(List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)));
+        DnsClient client = new DnsClient(
+                address -> new SimulatedTransport(address, Server.SILENT), () -> new HostsFileParser(hosts));
+        BiFunction<String, Integer, String> outcome =
+                (host, type) -> client.lookup(config, Name.fromConstantString(host + ".example.test."), type)
+                        .handle((records, failure) -> failure == null
+                                ? records.getFirst().rdataToString()
+                                : FailureCauses.cause(failure).getClass().getSimpleName())
+                        .toCompletableFuture()
+                        .join();
+        assertEquals("192.0.2.7", outcome.apply("four", Type.A));
+        assertEquals("NoSuchRRSetException", outcome.apply("four", Type.AAAA));
+        assertEquals("NoSuchRRSetException", outcome.apply("six", Type.A));
+        assertEquals("SocketTimeoutException", outcome.apply("four", Type.SRV), "other types still come from DNS");
+        assertEquals("SocketTimeoutException", outcome.apply("other", Type.A));
     }
 
     @Test
