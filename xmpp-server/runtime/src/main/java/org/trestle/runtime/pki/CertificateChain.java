@@ -48,11 +48,19 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
             List<X509Certificate> start, Collection<X509Certificate> given, Instant now) {
         List<X509Certificate> chain = new ArrayList<>(start);
         X509Certificate issuer = issuer(chain.getLast(), given, now);
-        while (issuer != null && !isRoot(issuer) && !chain.contains(issuer)) {
+        while (issuer != null && !isRoot(issuer) && !leadsBack(issuer, chain)) {
             chain.add(issuer);
             issuer = issuer(issuer, given, now);
         }
         return chain;
+    }
+
+    /** Returns whether a certificate adds no new issuer to the chain, as when two roots have signed each other. */
+    private static boolean leadsBack(X509Certificate certificate, List<X509Certificate> chain) {
+        return chain.contains(certificate)
+                || chain.stream()
+                        .anyMatch(each -> each.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())
+                                && hasSigned(each, certificate));
     }
 
     /**
@@ -115,15 +123,16 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
     }
 
     /**
-     * Returns the certificate in {@code given} that signed {@code certificate}, or null. If there are several, returns
-     * the first that is currently valid, or else the first.
+     * Returns the certificate in {@code given} that signed {@code certificate}, or null. If there are several, a valid one
+     * is preferred, and then a cross-certificate to a root with the same key, because clients may trust only its older issuer.
      */
     private static @Nullable X509Certificate issuer(
             X509Certificate certificate, Collection<X509Certificate> given, Instant now) {
         return given.stream()
                 .filter(each -> each.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
                 .filter(each -> hasSigned(each, certificate))
-                .min(Comparator.comparing(each -> !isValid(each, now)))
+                .min(Comparator.comparing((X509Certificate each) -> !isValid(each, now))
+                        .thenComparing(CertificateChain::isRoot))
                 .orElse(null);
     }
 

@@ -84,6 +84,28 @@ final class TlsIdentityFileReaderTest {
     }
 
     @Test
+    void keepsAValidCrossCertificateInAnyOrder() throws Exception {
+        TestCa root = TestCa.root("New Root");
+        TestCa old = TestCa.root("Old Root");
+        TestCa lower = root.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=example.com", "example.com"));
+        X509Certificate cross = old.crossSign(root, Duration.ofDays(9));
+        List<X509Certificate> bundle = new ArrayList<>(List.of(
+                lower.certificate(),
+                root.certificate(),
+                cross,
+                old.certificate(),
+                root.crossSign(old, Duration.ofDays(9))));
+        Random random = new Random(21);
+        for (int i = 0; i < 10; i++) {
+            ServerIdentity identity = identity(issued, null, pem(bundle));
+            assertEquals(List.of(issued.certificate(), lower.certificate(), cross), identity.chain());
+            assertNull(CertificateChecks.chainWarning(identity, NOW));
+            Collections.shuffle(bundle, random);
+        }
+    }
+
+    @Test
     void objectsToAnExpiredIssuerThatClientsNeed() throws Exception {
         TestCa old = TestCa.root("Old Root");
         TestCa upper = TestCa.root("Upper");
