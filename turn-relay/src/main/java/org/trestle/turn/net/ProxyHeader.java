@@ -13,6 +13,8 @@ import io.netty.handler.codec.haproxy.HAProxySSLTLV;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.TransportAddress;
 
@@ -37,6 +39,8 @@ public record ProxyHeader(
 
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
     private static final byte[] TEXT_SIGNATURE = "PROXY ".getBytes(StandardCharsets.US_ASCII);
+    private static final Pattern TEXT_ADDRESSES =
+            Pattern.compile("PROXY TCP[46] (?<source>\\S+) (?<destination>\\S+) ");
 
     /**
      * The value that {@link #read} returns if the data is not a PROXY header, has an unsupported version or is too
@@ -54,8 +58,9 @@ public record ProxyHeader(
             return INVALID;
         }
         // The decoder reads a copy on the heap, so the slices that it retains need not be released.
-        ByteBuf copy = Unpooled.wrappedBuffer(
-                ByteBufUtil.getBytes(bytes, bytes.readerIndex(), Math.min(bytes.readableBytes(), MAX_BYTES)));
+        byte[] received = ByteBufUtil.getBytes(bytes, bytes.readerIndex(), Math.min(bytes.readableBytes(), MAX_BYTES));
+        byte[] conforming = withOneFamily(received);
+        ByteBuf copy = Unpooled.wrappedBuffer(conforming);
         EmbeddedChannel decoder = new EmbeddedChannel(new HAProxyMessageDecoder(MAX_BYTES));
         try {
             decoder.writeInbound(copy.retain());
@@ -63,12 +68,35 @@ public record ProxyHeader(
             if (message == null) {
                 return bytes.readableBytes() < MAX_BYTES ? null : INVALID;
             }
-            ProxyHeader header = of(message, copy.readerIndex());
+            ProxyHeader header = of(message, copy.readerIndex() - (conforming.length - received.length));
             message.release();
             return header;
         } catch (DecoderException malformed) {
             return INVALID;
         }
+    }
+
+    /**
+     * Rewrites a text header that has one address of each family to IPv6. The specification forbids that form, but nginx sends
+     * it when it passes on a client's address from a load balancer of the other family.
+     */
+    private static byte[] withOneFamily(byte[] received) {
+        String text = new String(received, StandardCharsets.ISO_8859_1);
+        Matcher addresses = TEXT_ADDRESSES.matcher(text);
+        if (!addresses.lookingAt()) {
+            return received;
+        }
+        String source = addresses.group("source");
+        String destination = addresses.group("destination");
+        if (source.contains(":") == destination.contains(":")) {
+            return received;
+        }
+        return ("PROXY TCP6 " + asIpv6(source) + " " + asIpv6(destination) + " " + text.substring(addresses.end()))
+                .getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    private static String asIpv6(String address) {
+        return NetUtil.isValidIpV4Address(address) ? "::ffff:" + address : address;
     }
 
     /** Whether the bytes are a signature of either version, its beginning, or more. */

@@ -13,6 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ProxyHeaderTest {
 
@@ -35,6 +37,27 @@ final class ProxyHeaderTest {
         assertNotNull(header);
         assertEquals("[2001:db8:0:0:0:0:0:1]:3333", String.valueOf(header.source()));
         assertEquals("[2001:db8:0:0:0:0:0:2]:3478", String.valueOf(header.destination()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TCP6 2001:db8::7 10.0.0.9, [2001:db8:0:0:0:0:0:7]:40000, 10.0.0.9:5222",
+        "TCP4 192.0.2.7 fd00::9, 192.0.2.7:40000, [fd00:0:0:0:0:0:0:9]:5222"
+    })
+    void readsTheMixedFamiliesOfNginx(String addresses, String source, String destination) {
+        String line = "PROXY " + addresses + " 40000 5222\r\n";
+        for (int length = 0; length < line.length(); length++) {
+            assertNull(readText(line.substring(0, length)), "after " + length + " bytes");
+        }
+        ProxyHeader header = readText(line + "<stream:stream>".repeat(100));
+        assertEquals(line.length(), header.length());
+        assertEquals(source, String.valueOf(header.source()));
+        assertEquals(destination, String.valueOf(header.destination()));
+        assertSame(ProxyHeader.INVALID, readText("PROXY TCP6 2001:db8::7 10.0.0 40000 5222\r\n"));
+    }
+
+    private static ProxyHeader readText(String text) {
+        return ProxyHeader.read(Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII));
     }
 
     @Test
