@@ -26,7 +26,7 @@ public final class ConnectorCapability {
             .liveTable("connector-leases", "A lease belongs to a connection. Each connector asks for a new one.")
             .metric(
                     "xmpp.component.missing",
-                    "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name`.")
+                    "1 if a call bridge or gateway that was connected has been missing for 30 s, and otherwise 0, by `name` and `bridge`.")
             .metric(
                     "xmpp.pool.calls",
                     "The calls on an instance of a pool, by `bridge` and `connector`. It is updated every 5 s.")

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,8 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
     private final MultiGauge gauge;
     private final ClusterTask recorder;
     private final Map<String, Long> absentSinceNanos = new HashMap<>();
-    private Map<String, Boolean> published = Map.of();
+    private final Map<String, String> latestAddresses = new HashMap<>();
+    private Map<Tags, Boolean> published = Map.of();
 
     /** @param domains the domains under which components may connect */
     public MissingComponentAlarms(
@@ -72,8 +74,13 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
     }
 
     private boolean isConnected(String name) {
+        return connectedAddress(name).isPresent();
+    }
+
+    private Optional<String> connectedAddress(String name) {
         return ComponentAddresses.all(name, domains.get()).stream()
-                .anyMatch(address -> cluster.directory().active(address) != null);
+                .filter(address -> cluster.directory().active(address) != null)
+                .findFirst();
     }
 
     private boolean wasConnected(String name) {
@@ -130,14 +137,25 @@ public final class MissingComponentAlarms implements AlarmTracker.Source, AutoCl
 
     /** Replaces the series only after a change, because a concurrent scrape could miss them. */
     private void publish(Map<String, Boolean> missing) {
-        if (!missing.equals(published)) {
-            published = missing;
+        latestAddresses.keySet().retainAll(missing.keySet());
+        Map<Tags, Boolean> series = new HashMap<>();
+        missing.forEach((name, isMissing) -> series.put(Tags.of("name", name, "bridge", addressOf(name)), isMissing));
+        if (!series.equals(published)) {
+            published = series;
             gauge.register(
-                    missing.entrySet().stream()
-                            .map(entry -> MultiGauge.Row.of(Tags.of("name", entry.getKey()), entry.getValue() ? 1 : 0))
+                    series.entrySet().stream()
+                            .map(entry -> MultiGauge.Row.of(entry.getKey(), entry.getValue() ? 1 : 0))
                             .toList(),
                     true);
         }
+    }
+
+    /** Returns the label by which the other metrics know a component: the address that it used last, or else its first. */
+    private String addressOf(String name) {
+        connectedAddress(name).ifPresent(address -> latestAddresses.put(name, address));
+        return latestAddresses.getOrDefault(
+                name,
+                ComponentAddresses.all(name, domains.get()).stream().findFirst().orElse(name));
     }
 
     private Alarm alarm(String name) {

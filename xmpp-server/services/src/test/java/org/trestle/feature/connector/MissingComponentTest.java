@@ -47,7 +47,10 @@ final class MissingComponentTest {
     }
 
     private double metric() {
-        return registry.get("xmpp.component.missing").tag("name", "cb1").gauge().value();
+        return registry.get("xmpp.component.missing")
+                .tags("name", "cb1", "bridge", "cb1." + TestCluster.DOMAIN)
+                .gauge()
+                .value();
     }
 
     private void connectAndLoseBridge() throws Exception {
