@@ -203,7 +203,12 @@ final class LauncherArgumentsTest {
     @CsvSource({"Debian, true", "Eclipse Adoptium, true", "Oracle Corporation, false"})
     void onlyOraclesJavaChecksTheSignatureOfBouncyCastle(String vendor, boolean usesBootClassPath) throws Exception {
         Files.writeString(home.resolve("java/release"), "IMPLEMENTOR=\"" + vendor + "\"\nJAVA_VERSION=\"25.0.3\"\n");
+        // The container image has hardly any programs.
+        Path tools = Files.createDirectory(home.resolve("tools"));
+        Files.createSymbolicLink(tools.resolve("cat"), Path.of("/bin/cat"));
+        environment.put("PATH", tools.toString());
         List<String> arguments = javaArguments("run");
+        assertFalse(arguments.stream().anyMatch(each -> each.contains("not found")), arguments::toString);
         assertEquals(usesBootClassPath, arguments.stream().anyMatch(each -> each.startsWith("-Xbootclasspath")));
         assertFalse(arguments.contains(""), "Java would take an empty argument for the main class");
     }
