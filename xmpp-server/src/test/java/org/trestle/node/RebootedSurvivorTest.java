@@ -249,7 +249,9 @@ final class RebootedSurvivorTest {
 
     private void assertNoUserIsServed() throws Exception {
         assertFalse(accepts(survivor.clientPort), "XMPP");
-        assertContains("no quorum", survivor.attempt("turn status").text());
+        assertContains(
+                "TURN server starting: it waits until this node has a quorum",
+                survivor.attempt("turn status").text());
         assertThrows(IOException.class, () -> new Socket("127.0.0.1", survivor.clientPort + 4).close(), "TURN");
         HttpRouteResponse link = lookUpInvitation();
         assertEquals(503, link.status().code());

@@ -53,8 +53,8 @@ final class RelayDiagnostics {
                 .filter(known -> known.alive() && known.relay().accepting())
                 .toList();
         TurnAdminOperations.RelayStatus here = turn.status();
-        if (turn.enabled() && !here.running() && turn.awaitsCluster()) {
-            return List.of(notReady(here.message()));
+        if (turn.isStarting()) {
+            return List.of(notReady("the relay of this node is starting"));
         }
         if (turn.enabled() && !here.running()) {
             return List.of(new DiagnosticFinding(

@@ -41,6 +41,7 @@ final class RelayLifecycle {
     private volatile @Nullable EmbeddedTurnRelay relay;
     private volatile @Nullable String failure;
     private volatile boolean awaitsCluster;
+    private volatile boolean hasBegun;
     private final AtomicInteger ended = new AtomicInteger();
     private final AtomicBoolean followQueued = new AtomicBoolean();
 
@@ -94,6 +95,11 @@ final class RelayLifecycle {
         return awaitsCluster;
     }
 
+    /** Returns whether the relay does not run yet, because the node is starting or has had no quorum. */
+    boolean isStarting() {
+        return enabled() && relay == null && (awaitsCluster || !hasBegun);
+    }
+
     /** Returns why the last start failed, or null. */
     @Nullable
     String failure() {
@@ -127,16 +133,17 @@ final class RelayLifecycle {
 
     /** Starts the relay at node startup. A port conflict keeps the relay off but affects nothing else. */
     void begin() {
-        if (!enabled(state)) {
-            return;
-        }
         try {
-            withLock(() -> start(state));
+            if (enabled(state)) {
+                withLock(() -> start(state));
+            }
         } catch (ConsoleException refused) {
             log.error(
                     "the TURN relay failed to start: {}; XMPP keeps running. {}",
                     refused.getMessage(),
                     refused.category() == ErrorCategory.BUSY ? "The node will retry" : "Run \"turn enable\" to retry");
+        } finally {
+            hasBegun = true;
         }
     }
 
@@ -272,8 +279,8 @@ final class RelayLifecycle {
             return;
         }
         // Without the cluster's current keys, the relay would refuse valid credentials, and accept revoked ones.
-        awaitsCluster = !dependencies.cluster().hasServed();
-        if (awaitsCluster) {
+        if (!dependencies.cluster().hasServed()) {
+            awaitsCluster = true;
             failure = dependencies.cluster().isForming()
                     ? "this node waits for its cluster"
                     : "this node has had no quorum since it started";
@@ -285,6 +292,8 @@ final class RelayLifecycle {
         } catch (ConsoleException refused) {
             failure = String.valueOf(refused.getMessage());
             throw refused;
+        } finally {
+            awaitsCluster = false;
         }
     }
 

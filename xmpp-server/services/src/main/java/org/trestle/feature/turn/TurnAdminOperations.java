@@ -27,8 +27,8 @@ public interface TurnAdminOperations {
     /** Returns whether the relay is enabled in the node's state or, if that is unset, in its configuration. */
     boolean enabled();
 
-    /** Returns whether the relay will start only when this node has a quorum. */
-    default boolean awaitsCluster() {
+    /** Returns whether the relay is about to run, or will run as soon as this node has a quorum. */
+    default boolean isStarting() {
         return false;
     }
 

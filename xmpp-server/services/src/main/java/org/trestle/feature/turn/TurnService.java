@@ -364,14 +364,14 @@ public final class TurnService implements TurnAdminOperations {
                 running == null ? null : relay.draining().deadline());
     }
 
-    /** Returns why the relay is not running although it is enabled, or null if it is running, disabled or waiting. */
+    /** Returns why the relay is not running although it is enabled, or null if it is running, disabled or starting. */
     public @Nullable String startFailure() {
-        return relay.enabled() && relay.relay() == null && !awaitsCluster() ? statusMessage(null) : null;
+        return relay.enabled() && relay.relay() == null && !isStarting() ? statusMessage(null) : null;
     }
 
     @Override
-    public boolean awaitsCluster() {
-        return relay.awaitsCluster();
+    public boolean isStarting() {
+        return relay.isStarting();
     }
 
     @Override
@@ -422,8 +422,8 @@ public final class TurnService implements TurnAdminOperations {
         if (!relay.enabled()) {
             return "TURN server not running (disabled; \"turn enable\" starts it)";
         }
-        if (awaitsCluster()) {
-            return "TURN server starting: it waits until this node has a quorum";
+        if (isStarting()) {
+            return "TURN server starting" + (relay.awaitsCluster() ? ": it waits until this node has a quorum" : "");
         }
         String reason = relay.failure();
         return "TURN server not running" + (reason == null ? "; \"turn enable\" starts it" : ": " + reason);
