@@ -17,7 +17,7 @@ const INNER_PAGES = ["users/import", "users/groups", "users/links", "users/acces
 /** What is false, or a needless step, while all nodes run and a bridge hosts a call. */
 const FALSE_CLAIMS = [/Nobody can join/, /No call bridge/, /No call is in progress/, /not connected/, /No client is connected/, /No instance has connected/,
   /No (users|spaces|operator accounts) yet/, /No node runs a relay/i, /\bis down\b(?!, or)/, /TURN server not running/, /bridge init/, /turn (enable|restart)/,
-  /Start it on/, /A few steps to the first call/, /has verified[^.]*media/, /could not be loaded/];
+  /Start it on/, /A few steps to the first call/, /1 of 3 nodes (are )?up/, /Some services are not working/, /has verified[^.]*media/, /could not be loaded/];
 
 async function consoleOf(node, options) {
   const operator = await logIn({ ...setup, address: `https://${node}:${port}/` }, "admin", options);
@@ -48,8 +48,16 @@ async function visitAll({ page }, onPage = () => {}) {
       location.hash = hash;
     }, address);
     await page.waitForFunction(() => document.querySelector("#page h1") && !document.querySelector("[aria-busy]"));
+    if (address === "#/") await page.locator(".log li").first().waitFor();
     await onPage(address.slice(2).split("?")[0].replace("/", "-") || "cluster");
   }
+}
+
+/** Waits while the dashboard says that nodes are starting, and then until it shows what the doctor has found. */
+async function returns(page, whileStarting) {
+  await headline(page, "Starting: ");
+  await Promise.all([page.waitForResponse("**/xmpp/doctor"), whileStarting?.()]);
+  await headline(page, /Cluster is healthy|Problems to fix/);
 }
 
 /** Node1 is cut off from the other nodes, but not from the browser. */
@@ -79,7 +87,7 @@ async function partition() {
   await request("END THE PARTITION");
   let hasReturned = false;
   await Promise.all([
-    headline(dashboard.page, "Starting: node1").then(() => dashboard.text("The doctor has")).finally(() => { hasReturned = true; }),
+    returns(dashboard.page).finally(() => { hasReturned = true; }),
     (async () => { while (!hasReturned) await visitAll(minority); })()]);
   await dashboard.picture("partition-returned");
   await minority.open("Spaces");
@@ -140,14 +148,12 @@ async function spacesAndDevicesOutliveTheirNode() {
 
 /** Node3 is still dead. */
 async function twoNodesReturn() {
-  const { page, picture, text } = await consoleOf(nodes[0]);
+  const { page, picture } = await consoleOf(nodes[0]);
   await request("KILL NODE2");
   await headline(page, "No quorum");
   await forbid(page, [/TURN server not running/, /turn (enable|restart)/, /bridge init/, /Outage/]);
   await request("START THE DEAD NODES");
-  await headline(page, "Starting: ");
-  await picture("dashboard-starting");
-  await text("The doctor has");
+  await returns(page, () => picture("dashboard-starting"));
   await request("AWAIT THE BRIDGE");
 }
 

@@ -5,6 +5,7 @@ import {formatList, formatTime, t} from '../shared/i18n.js';
 import {explain, query} from './api.js';
 import {commandDefinitions} from './commands/definitions.js';
 import {formOf, suggestedCommands} from './commands/suggestions.js';
+import {isServing} from './dashboard/verdict.js';
 
 /**
  * @typedef {'verified' | 'notVerified' | 'failed'} Result
@@ -31,8 +32,9 @@ export async function showDoctor(page, signal) {
     fill(timestamp, t('doctor.running'));
     if (!answer.childElementCount) fill(answer, el('h1', {class: 'headline rest', tabindex: '-1'}, t('doctor.running')));
     try {
-      const [report, definitions] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions().catch(() => [])]);
-      if (!signal.aborted) fill(answer, ...verdict(report, definitions));
+      const [report, definitions, status] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions().catch(() => []),
+        query('xmpp cluster status')]);
+      if (!signal.aborted) fill(answer, ...verdict(report, definitions, isServing({status})));
     } catch (error) {
       if (!signal.aborted) {
         fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.unavailable')), el('p', {class: 'lead'}, explain(error)));
@@ -48,14 +50,15 @@ export async function showDoctor(page, signal) {
 /**
  * @param {Report} report
  * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
+ * @param {boolean} hasQuorum
  */
-function verdict({result, answers, findings, checks, advice}, definitions) {
+function verdict({result, answers, findings, checks, advice}, definitions, hasQuorum) {
   const unverified = checks.filter((check) => check.result === 'notVerified');
   const verified = checks.filter((check) => check.result === 'verified');
-  const state = {failed: 'stop', notVerified: 'rest', verified: findings.length ? 'care' : 'well'}[result];
+  const state = {failed: 'stop', notVerified: 'rest', verified: findings.length ? 'care' : 'well'}[result], summary = `doctor.${hasQuorum ? state : 'alone'}`;
   return [
-    el('h1', {class: `headline ${state}`, tabindex: '-1'}, t(`doctor.${state}`, {count: findings.length})),
-    el('p', {class: 'lead'}, t(`doctor.${state}.lead`)),
+    el('h1', {class: `headline ${state}`, tabindex: '-1'}, t(summary, {count: findings.length})),
+    el('p', {class: 'lead'}, t(`${summary}.lead`)),
     el('ul', {class: 'questions'}, ...answers.map((answer) => el('li', {}, t(`doctor.${answer.question}`), ' ', badge(answer)))),
     findings.length + unverified.length
       ? el('ol', {class: 'wrongs'}, ...[...findings, ...unverified].map((finding, i) => findingNotice(finding, i === 0, definitions))) : null,

@@ -398,7 +398,7 @@ final class DoctorTest {
     @Test
     void theMajorityIsLost() throws Exception {
         node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
-        assertCause("has no quorum and refuses connections: 1 of 3 nodes are up", LOGINS, BRIDGES);
+        assertCause("has no quorum and refuses connections: 1 of 3 nodes are reachable", LOGINS, BRIDGES);
     }
 
     @Test

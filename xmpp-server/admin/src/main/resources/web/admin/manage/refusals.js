@@ -23,4 +23,4 @@ export const refusalsCard = (title, command, signal) => card(title, pagedList({
     {name: t('node'), cell: (refusal) => refusal.node},
     {name: t('count'), number: true, cell: (refusal) => formatNumber(refusal.count)},
     {name: t('latest'), cell: (refusal) => time(refusal.last)}]},
-  empty: () => el('p', {class: 'soft'}, t('refused.none'))}).element);
+  empty: () => el('p', {class: 'soft'}, t('no-entries'))}).element);

@@ -43,8 +43,8 @@ export function show(view) {
       {name: t('guests'), cell: (space) => yesOrNo(space.guests)},
       {name: t('space.owner'), cell: ({owner, ownerGroup}) => el('div', {}, owner && identifier(owner), ownerGroup && el('div', {}, el('bdi', {}, ownerGroup)))}]},
     empty: () => emptyState(t('spaces.none'), el('span', {}, t('spaces.none.why')))});
-  const bridges = loader({signal, pollMillis: 5000, load: async (query) => (await query('bridge status')).bridges.length > 0,
-    render: (connected, isCurrent) => [!connected && isCurrent && el('div', {class: 'notice care'},
+  const bridges = loader({signal, pollMillis: 5000, live: true, load: async (query) => (await query('bridge status')).bridges.length > 0,
+    render: (connected) => [!connected && el('div', {class: 'notice care'},
       el('h2', {class: 'sign'}, t('spaces.no-bridge')), el('p', {}, t('spaces.no-bridge.todo')), commandLine('trestle bridge init'))]});
   bridges.element.classList.add('optional');
 

@@ -150,7 +150,7 @@ final class DoctorIT {
         answersInTime(node);
         assertFoundByItsLock(cluster.node(3));
         cluster.node(3).kill();
-        awaitFirstCause(node, "this node has no quorum and refuses connections: 1 of 3 nodes are up");
+        awaitFirstCause(node, "this node has no quorum and refuses connections: 1 of 3 nodes are reachable");
         assertEquals(1, ask(node, "xmpp", "doctor").exit());
         answersInTime(node);
     }

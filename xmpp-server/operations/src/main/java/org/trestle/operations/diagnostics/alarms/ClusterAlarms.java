@@ -89,8 +89,8 @@ public final class ClusterAlarms implements AlarmTracker.Source {
         } else if (status.role() == NodeRole.NO_QUORUM
                 && !status.isOutForLink(status.self())
                 && !((status.diskStalled() || status.hasStuckThread()) && status.failureTolerance() >= 0)) {
-            alarms.add(
-                    quorumLost(status.votersUp() + " of " + status.voters() + " nodes are up", quorumRemedy(status)));
+            alarms.add(quorumLost(
+                    status.votersUp() + " of " + status.voters() + " nodes are reachable", quorumRemedy(status)));
         }
         for (ClusterStatus.Peer peer : status.peers()) {
             if (peer.diskStalled()) {
