@@ -13,7 +13,8 @@ import {recordTable} from './ui/table.js';
 
 /**
  * @typedef {import('../api-types.js').Peer} Peer
- * @typedef {{node: string, draining: boolean, empty: boolean, sessions: number, callBridges: number, allocations: number}} OwnNode `node status`
+ * @typedef {{node: string, draining: boolean, empty: boolean, sessions: number, callBridges: number, allocations: number,
+ *   unmoved: {description: string}[]}} OwnNode `node status`
  */
 
 const POLL_MILLIS = 2000;
@@ -27,8 +28,8 @@ export function show(view) {
    * @param {OwnNode} node
    * @returns {import('./ui/layout.js').Part[]}
    */
-  function ownCard({node: name, draining, empty, sessions, callBridges, allocations}) {
-    const state = !draining ? statusBadge('rest', t('node.not-draining')) : statusBadge('care', t(empty ? 'node.empty' : 'role.draining'));
+  function ownCard({node: name, draining, empty, sessions, callBridges, allocations, unmoved}) {
+    const state = !draining ? statusBadge('rest', t('node.not-draining')) : statusBadge('care', t(empty && unmoved.length === 0 ? 'node.empty' : 'role.draining'));
     const toggle = button(t(draining ? 'node.undrain' : 'node.drain', {name}), async () => {
       await (draining ? runNow(t('node.undrain.done', {name}), 'node undrain') : drain(name));
       await Promise.all([own.refresh(), members.refresh()]);
@@ -36,6 +37,7 @@ export function show(view) {
     toggle.id = 'drain';
     return [card(t('node.own', {name}),
       facts([t('state'), state], [t('nav.sessions'), formatNumber(sessions)], [t('nav.bridges'), formatNumber(callBridges)], [t('node.relayed'), formatNumber(allocations)]),
+      ...unmoved.map(({description}) => el('p', {lang: 'en', dir: 'ltr'}, description)),
       ...forAdmins(el('div', {class: 'actions'}, toggle)))];
   }
 

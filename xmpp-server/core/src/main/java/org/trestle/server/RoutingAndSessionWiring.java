@@ -344,7 +344,14 @@ final class RoutingAndSessionWiring {
         backlogs = new BacklogMonitor(timers.nanos());
         cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
         drainer = new StreamDrainer(
-                cluster, timers, endpoints, sessions, components, failover.newTransfer(loops), replicator);
+                cluster,
+                timers,
+                endpoints,
+                sessions,
+                components,
+                failover.newTransfer(loops),
+                replicator,
+                this::mayReturn);
         domains.onRemoved(sessions.enforcer()::onDomainRemoved);
         domains.onChanged(components::endMoved);
         serving = cluster.onServing(this::onServingChanged);
@@ -521,7 +528,7 @@ final class RoutingAndSessionWiring {
                         ? !features.isReserved(domain)
                         : router.isFederatedService(domain) || names.isFederated(domain),
                 domains,
-                drainer::acceptsComponents,
+                drainer::isStaying,
                 gateway -> federation = gateway,
                 registry);
     }

@@ -3,6 +3,7 @@ package org.trestle.server;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -75,6 +76,12 @@ final class StreamDrainer {
     /** A service sends its next request within this time if the last IQ that it has received causes one. */
     private static final Duration SERVICE_REACTION_TIME = Duration.ofMillis(200);
 
+    /** The longest that the components at a floating address wait for the clients to leave. */
+    private static final Duration CLIENTS_TIMEOUT = STEP.multipliedBy(MAX_STEPS).plus(ACK_TIMEOUT);
+
+    private static final StreamError STOPPING =
+            StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, XmppServer.STOPPING);
+
     private final Cluster cluster;
     private final Timers timers;
     private final Endpoints endpoints;
@@ -82,6 +89,7 @@ final class StreamDrainer {
     private final Components components;
     private final SessionTransfer transfer;
     private final SessionReplicator replicator;
+    private final Predicate<String> mayReturn;
     private final Object lock = new Object();
 
     /** Maps each session ID to the time, in nanoseconds, at which the drain started to disconnect that session. */
@@ -100,6 +108,7 @@ final class StreamDrainer {
 
     private volatile boolean acceptsClients = true;
     private volatile boolean acceptsComponents = true;
+    private volatile boolean isStaying = true;
     private volatile Runnable onAcceptingChanged = () -> {};
 
     StreamDrainer(
@@ -109,7 +118,8 @@ final class StreamDrainer {
             Sessions sessions,
             Components components,
             SessionTransfer transfer,
-            SessionReplicator replicator) {
+            SessionReplicator replicator,
+            Predicate<String> mayReturn) {
         this.cluster = cluster;
         this.timers = timers;
         this.endpoints = endpoints;
@@ -117,6 +127,7 @@ final class StreamDrainer {
         this.components = components;
         this.transfer = transfer;
         this.replicator = replicator;
+        this.mayReturn = mayReturn;
         cluster.keepSessionsAfterFencing(true); // An earlier server of this process may have shut down.
     }
 
@@ -128,6 +139,11 @@ final class StreamDrainer {
         return acceptsComponents;
     }
 
+    /** Returns whether this node is neither being drained nor stopped. */
+    boolean isStaying() {
+        return isStaying;
+    }
+
     /** Sets the listener that is called when this node starts or stops accepting connections. It must not block. */
     void onAcceptingChanged(Runnable listener) {
         onAcceptingChanged = listener;
@@ -137,10 +153,12 @@ final class StreamDrainer {
     void drainNode(@Nullable RedirectTargets targets) {
         synchronized (lock) {
             otherNodes = targets == null ? null : new StreamRedirector(targets::hasNodes, targets::forClient);
+            if (componentDrainer != null) {
+                componentDrainer.close();
+            }
             componentDrainer = targets == null
                     ? null
-                    : new ComponentDrainer(
-                            cluster, endpoints, components, timers, targets::hasNodes, targets::forComponent);
+                    : new ComponentDrainer(cluster, endpoints, components, timers, targets, mayReturn);
             restart();
         }
     }
@@ -199,7 +217,7 @@ final class StreamDrainer {
             next = timers.after(stopping == null ? STEP : SHUTDOWN_STEP, this::step);
             if (cluster.serving()) {
                 if (componentDrainer != null) {
-                    componentDrainer.step();
+                    componentDrainer.step(haveClientsLeft());
                 }
                 transfer.step();
                 disconnectClients();
@@ -214,19 +232,27 @@ final class StreamDrainer {
     /**
      * Decides whether this node accepts new connections. A draining node normally refuses them, so that proxies and
      * clients try the next node. The exception is {@code xmpp drain} when no other node accepts sessions: new clients
-     * are then accepted and redirected to the host that was given to that command.
+     * are then accepted and redirected to the host that was given to that command. The component port opens again
+     * for a component that has reached no other node.
      */
     private void updateAccepting() {
-        boolean isStaying = otherNodes == null && shutdown == null;
+        isStaying = otherNodes == null && shutdown == null;
         String redirect = isStaying && !transfer.isPossible() ? host : null;
         boolean clients = isStaying && (host == null || redirect != null);
         sessions.redirectTo(redirect);
         components.setLeaving(!isStaying);
-        if (clients != acceptsClients || isStaying != acceptsComponents) {
+        boolean bridges = isStaying || (shutdown == null && componentDrainer != null && componentDrainer.takesBack());
+        if (clients != acceptsClients || bridges != acceptsComponents) {
             acceptsClients = clients;
-            acceptsComponents = isStaying;
+            acceptsComponents = bridges;
             onAcceptingChanged.run();
         }
+    }
+
+    private boolean haveClientsLeft() {
+        return timers.nanos() - startedNanos >= CLIENTS_TIMEOUT.toNanos()
+                || endpoints.all().stream()
+                        .noneMatch(endpoint -> endpoint instanceof ClientSession session && !session.isDetached());
     }
 
     private void disconnectClients() {
@@ -316,8 +342,15 @@ final class StreamDrainer {
                 && !transfer.isInProgress()
                 && !replicator.hasUnreplicatedOwedStanzas()
                 && (left == 0 || !transfer.isPossible() || transfer.isRefusedByAll())
-                && components.interruptPlain(
-                        StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, XmppServer.STOPPING));
+                && endComponents();
+    }
+
+    /** Returns whether the connections of the direct components have closed. */
+    private boolean endComponents() {
+        if (componentDrainer != null) {
+            componentDrainer.endStaying(STOPPING);
+        }
+        return components.interruptPlain(STOPPING);
     }
 
     private int count(Predicate<ClientSession> filter) {
@@ -337,7 +370,8 @@ final class StreamDrainer {
                     components.size(),
                     componentDrainer == null ? null : componentDrainer.moving(),
                     cluster.serving()
-                            && (transfer.isInProgress() || !cluster.standbys().isDispensable()));
+                            && (transfer.isInProgress() || !cluster.standbys().isDispensable()),
+                    componentDrainer == null ? List.of() : componentDrainer.unmoved());
         }
     }
 
@@ -353,6 +387,9 @@ final class StreamDrainer {
             closed = true;
             cancelStep();
             transfer.enable(false);
+            if (componentDrainer != null) {
+                componentDrainer.close();
+            }
             if (shutdown != null) {
                 shutdown.complete(null);
             }

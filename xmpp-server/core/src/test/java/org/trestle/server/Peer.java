@@ -641,6 +641,11 @@ public final class Peer extends PeerInbox {
         }
 
         @Override
+        public void reset() {
+            terminate(null, true);
+        }
+
+        @Override
         public void abandon(StreamError error) {
             abandoned = true;
             listener = null;

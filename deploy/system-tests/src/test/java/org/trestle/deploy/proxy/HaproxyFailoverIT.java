@@ -132,7 +132,7 @@ final class HaproxyFailoverIT {
             proxy.awaitStatus("trestle_web", 2, "DOWN");
 
             for (RawClient stream : streams.all()) {
-                stream.await("system-shutdown|see-other-");
+                stream.await("system-shutdown|connection-timeout|see-other-");
             }
             // HAProxy takes the nodes in turn, so it tries the draining one for each kind of stream.
             for (int i = 0; i < cluster.nodes().size(); i++) {

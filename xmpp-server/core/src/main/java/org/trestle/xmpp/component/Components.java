@@ -43,6 +43,7 @@ import org.trestle.xmpp.lease.LeaseAddress;
 import org.trestle.xmpp.placement.Pools;
 import org.trestle.xmpp.pool.PoolRouter;
 import org.trestle.xmpp.route.component.ComponentDelivery;
+import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.UserEventListener;
@@ -79,6 +80,9 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
      * output when they read the end of the stream.
      */
     private static final Duration IN_FLIGHT_TIME = Duration.ofMillis(100);
+
+    /** A component has answered its last stanzas after this time. If it then sends nothing for as long again, it is quiet. */
+    private static final Duration QUIET_TIME = Duration.ofMillis(300);
 
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
 
@@ -258,6 +262,10 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
         if (stream.isFromConnector() && (connector == null || stream.leaseRequest() == null)) {
             reportRefusal(stream, domain, "needs-connector", ConnectorProtocol.TOO_OLD);
             return refused(StreamError.Condition.POLICY_VIOLATION, ConnectorProtocol.TOO_OLD);
+        }
+        if (isLeaving && isConnectedElsewhere(domain)) {
+            // The port is open only for the components that reach no other node.
+            return refused(StreamError.Condition.SYSTEM_SHUTDOWN, "this node is being drained; use another node");
         }
         if (pools.isPool(domain) && !stream.isFromConnector()) {
             String reason = domain + " is a pool, so each instance must connect through a connector;"
@@ -591,13 +599,61 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
      * connection first leaves the directory, so that no node routes to it. A repeated call has no effect. Thread-safe.
      */
     void interrupt(ComponentConnection connection, Supplier<StreamError> error) {
+        interrupt(connection, error, false);
+    }
+
+    /**
+     * @param mayReset whether a quiet connection is reset instead. Whack connects again at once after a reset, whereas it notices a stream
+     *     error only when a later write fails.
+     */
+    void interrupt(ComponentConnection connection, Supplier<StreamError> error, boolean mayReset) {
+        Runnable close = () -> connection.closeAfterRemoval(
+                connection.resendsUnacknowledged() ? error.get() : forLibraries(error.get()));
         if (connection.markInterrupted()) {
             cluster.directory()
                     .interrupt(connection.address().domain(), connection.id())
                     .thenCompose(done -> cluster.tables().awaitAppliedEverywhere())
-                    .whenComplete((done, failed) ->
-                            context.timers().after(IN_FLIGHT_TIME, () -> connection.closeAfterRemoval(error.get())));
+                    .whenComplete((done, failed) -> {
+                        if (mayReset && failed == null) {
+                            resetIfQuiet(connection, close);
+                        } else {
+                            context.timers().after(IN_FLIGHT_TIME, close);
+                        }
+                    });
         }
+    }
+
+    /** Babbler waits up to a minute after {@code system-shutdown}, and up to three more if that attempt fails. */
+    private StreamError forLibraries(StreamError error) {
+        return isLeaving && error.condition() == StreamError.Condition.SYSTEM_SHUTDOWN
+                ? new StreamError(StreamError.Condition.CONNECTION_TIMEOUT, error.text(), null)
+                : error;
+    }
+
+    private void resetIfQuiet(ComponentConnection connection, Runnable otherwise) {
+        XmppStream stream = connection.stream();
+        afterQuietTime(connection, () -> {
+            long since = context.nanos();
+            var _ = stream.receivedSinceLastCheck();
+            afterQuietTime(connection, () -> {
+                // The connection's own timer may have noticed the input first.
+                boolean hasSent = stream.receivedSinceLastCheck() || connection.hasReceivedSince(since);
+                if (hasSent || stream.inputState() != InputState.CURRENT || !stream.writable()) {
+                    otherwise.run();
+                } else {
+                    stream.reset();
+                }
+            });
+        });
+    }
+
+    private void afterQuietTime(ComponentConnection connection, Runnable task) {
+        context.timers().after(QUIET_TIME, () -> connection.onLoop(task));
+    }
+
+    boolean isConnectedElsewhere(String domain) {
+        return cluster.directory().attachments(domain).stream()
+                .anyMatch(each -> !each.node().equals(cluster.self()));
     }
 
     /**

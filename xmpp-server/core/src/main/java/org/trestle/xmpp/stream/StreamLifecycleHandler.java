@@ -617,6 +617,11 @@ public final class StreamLifecycleHandler implements XmppStream {
         discardUnderMemoryPressure();
     }
 
+    @Override
+    public void reset() {
+        transport.reset();
+    }
+
     // The following methods close the stream.
 
     private void end(@Nullable StreamError error) {

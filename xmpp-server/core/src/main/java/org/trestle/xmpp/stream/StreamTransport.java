@@ -75,6 +75,11 @@ public interface StreamTransport {
     /** Closes the connection immediately. */
     void abort();
 
+    /** Like {@link #abort}, but a TCP peer reads a reset, and not the end of its input. */
+    default void reset() {
+        abort();
+    }
+
     /** Like {@link #abort}, and frees the unsent output before it returns. */
     void discard();
 

@@ -162,6 +162,11 @@ public interface XmppStream {
      */
     void drop();
 
+    /** Resets the connection, and discards the unsent output. The listener learns that the connection has broken. */
+    default void reset() {
+        close(null);
+    }
+
     /** Returns when the peer's credentials expire (RFC 6120 13.7.2.3), or null if they do not. */
     @Nullable
     Instant validUntil();

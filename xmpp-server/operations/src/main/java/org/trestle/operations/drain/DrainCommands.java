@@ -42,7 +42,7 @@ public final class DrainCommands implements Subsystem {
                                 "node drain",
                                 "[<on|off>] [--wait [TIME]] [--force]",
                                 "drains this node before a shutdown: moves leadership, clients, call bridges and new "
-                                        + "calls to other nodes; --wait: waits until it is empty",
+                                        + "calls to other nodes; --wait: waits until it is empty; --force: also cuts off a call bridge that reaches no other node",
                                 NodeDrainReport.FIELDS,
                                 DrainCommands::drain)),
                 CommandDefinition.changingValue(
@@ -95,7 +95,7 @@ public final class DrainCommands implements Subsystem {
         long start = System.nanoTime();
         String lastReported = "";
         NodeDrainReport now = drain.report();
-        while (!now.isEmpty()) {
+        while (!now.isFinished()) {
             if (System.nanoTime() - start >= timeout.toNanos()) {
                 throw new ConsoleException(
                         ErrorCategory.BUSY,
@@ -108,6 +108,10 @@ public final class DrainCommands implements Subsystem {
             lastReported = now.summary();
             Await.withoutTimeout(drain.pause());
             now = drain.report();
+        }
+        String failure = now.failure();
+        if (failure != null) {
+            throw new ConsoleException(ErrorCategory.CONFLICT, failure);
         }
         return now;
     }

@@ -1,7 +1,9 @@
 package org.trestle.operations.drain;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -13,6 +15,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.Placement;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.operations.floating.AddressReleaseSignal;
 import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.query.ClusterQuery;
@@ -34,6 +37,8 @@ final class DrainTargets implements RedirectTargets {
     private final Supplier<CompletionStage<FloatingAddresses>> floatingAddresses;
     private final ClusterQuery clusterQuery;
     private final NodePublicHostnameStore publicNames;
+    private final AddressReleaseSignal release = new AddressReleaseSignal();
+    private volatile boolean isForced;
     private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0, List.of());
 
     /**
@@ -138,5 +143,24 @@ final class DrainTargets implements RedirectTargets {
     @Override
     public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
         return nodes.forComponent(component, verifiesHost);
+    }
+
+    void setForced(boolean now) {
+        isForced = now;
+    }
+
+    @Override
+    public boolean isForced() {
+        return isForced;
+    }
+
+    @Override
+    public boolean usesFloatingAddress(ConnectionPeer peer) {
+        return nodes.usesFloatingAddress(peer);
+    }
+
+    @Override
+    public void releaseAddresses(Set<InetSocketAddress> endpoints) {
+        release.set(endpoints);
     }
 }

@@ -255,6 +255,7 @@ public final class NodeDrain {
         }
         boolean wasDraining = on;
         on = true;
+        targets.setForced(force || targets.isForced());
         log.info("this node is draining");
         transferLeadership();
         dependencies.turn().setRedirecting(true);
@@ -331,6 +332,7 @@ public final class NodeDrain {
     private void finish() throws ConsoleException {
         on = false;
         dependencies.xmpp().evacuate(null);
+        targets.setForced(false);
         dependencies.turn().setRedirecting(false);
         Await.done(dependencies.cluster().avoidLeadership(false), TIMEOUT);
         Await.appliedEverywhere(
@@ -380,7 +382,8 @@ public final class NodeDrain {
                 dependencies.xmpp().maxSessions(),
                 streams.components(),
                 dependencies.turn().allocationStartTimes().size(),
-                streams.moving() != null || streams.replicating());
+                streams.isHandingOver(),
+                NodeDrainReport.describe(streams.unmoved()));
     }
 
     /** Returns whether this node is available as a standby, or is not meant to be one. Does not block. */

@@ -2,11 +2,15 @@ package org.trestle.operations.drain;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.server.DrainProgress;
+import org.trestle.xmpp.component.UnmovedComponent;
+import org.trestle.xmpp.component.UnmovedComponent.State;
 
 /**
  * The load and the drain status of a node.
@@ -27,6 +31,15 @@ record NodeDrainReport(
         List<Duration> calls) {
     private static final int MAX_CALLS_SHOWN = 10;
 
+    private static final OutputFields<UnmovedComponent> UNMOVED = OutputFields.<UnmovedComponent>of()
+            .with("address", OutputSchema.TEXT, UnmovedComponent::domain)
+            .with(
+                    "state",
+                    OutputSchema.TEXT,
+                    each -> each.state().name().toLowerCase(Locale.ROOT).replace('_', '-'))
+            .with("calls", OutputSchema.NUMBER, UnmovedComponent::calls)
+            .with("description", OutputSchema.TEXT, UnmovedComponent::describe);
+
     static final OutputFields<NodeDrainReport> FIELDS = OutputFields.<NodeDrainReport>of()
             .with("node", OutputSchema.TEXT, NodeDrainReport::node)
             .with("draining", OutputSchema.FLAG, NodeDrainReport::draining)
@@ -34,6 +47,10 @@ record NodeDrainReport(
             .with("sessions", OutputSchema.NUMBER, report -> report.streams().sessions())
             .with("callBridges", OutputSchema.NUMBER, report -> report.streams().components())
             .optional("moving", OutputSchema.TEXT, report -> report.streams().moving())
+            .with(
+                    "unmoved",
+                    OutputSchema.list(UNMOVED),
+                    report -> report.streams().unmoved())
             .with("replicating", OutputSchema.FLAG, report -> report.streams().replicating())
             .with("allocations", OutputSchema.NUMBER, report -> report.calls().size())
             .with(
@@ -44,18 +61,42 @@ record NodeDrainReport(
             .withText(NodeDrainReport::text);
 
     boolean isEmpty() {
+        return isFinished() && streams.components() == 0;
+    }
+
+    /** Returns whether the drain has nothing left to wait for. A call bridge that can reach no other node may remain. */
+    boolean isFinished() {
         return streams.sessions() == 0
-                && streams.components() == 0
-                && streams.moving() == null
-                && !streams.replicating()
+                && streams.onlyStayingComponents()
+                && !streams.isHandingOver()
                 && calls.isEmpty();
+    }
+
+    /** Returns why a finished drain has not succeeded, or null if it has. */
+    @Nullable
+    String failure() {
+        if (streams.has(State.STAYING)) {
+            return node + " cannot be emptied: " + describe(streams.unmoved())
+                    + ". The drain continues. \"trestle node restart\" keeps the calls of such a bridge, and"
+                    + " \"trestle node drain --force\" cuts it off. To let it move, give it a connector, a load"
+                    + " balancer or floating addresses";
+        }
+        return streams.has(State.CALLS_ENDED)
+                ? node + " is empty, but " + describe(streams.unmoved())
+                        + ". The drain continues; \"xmpp callbridge status\" shows the bridge's state"
+                : null;
+    }
+
+    static String describe(List<UnmovedComponent> unmoved) {
+        return unmoved.stream().map(UnmovedComponent::describe).collect(Collectors.joining("; "));
     }
 
     /** Returns a one-line summary of what the drain is waiting for. */
     String summary() {
         return "client sessions: " + streams.sessions() + ", call bridge connections: " + streams.components()
                 + ", relayed calls: " + calls.size()
-                + (streams.replicating() ? "; other nodes are still replicating sessions" : "");
+                + (streams.replicating() ? "; other nodes are still replicating sessions" : "")
+                + (streams.unmoved().isEmpty() ? "" : "; " + describe(streams.unmoved()));
     }
 
     private String text() {
@@ -68,6 +109,9 @@ record NodeDrainReport(
         if (streams.moving() != null) {
             text.append("Moving to another node: ").append(streams.moving()).append('\n');
         }
+        streams.unmoved()
+                .forEach(each ->
+                        text.append("Not moved: ").append(each.describe()).append('\n'));
         if (streams.replicating()) {
             text.append("Other nodes are still replicating sessions\n");
         }
@@ -91,6 +135,10 @@ record NodeDrainReport(
         }
         String since = age == null ? "" : " for " + DurationText.format(age);
         String undo = site == null ? "\"trestle node drain off\"" : "\"trestle site undrain " + site + "\"";
+        if (isFinished() && !streams.unmoved().isEmpty()) {
+            return (isEmpty() ? "empty" : "drained") + ", but not every call bridge has moved; " + undo
+                    + " ends the drain";
+        }
         return isEmpty() ? "empty: stop it now, or run " + undo : "draining" + since + "; " + undo + " ends the drain";
     }
 }

@@ -62,6 +62,7 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> f
      * Returns the redirect addresses for a component. A component that has connected directly from an internal network
      * is sent to the nodes' own addresses, or to floating ones if it has used one, so that a power loss still resets its connection.
      * A host that the component would reject is omitted (RFC 9525). Behind a load balancer that ends TLS, the certificate is not the node's.
+     * A name is preferred to an IPv6 address, to which xmpp.js cannot follow a redirect.
      */
     @Override
     public List<String> forComponent(ConnectionPeer component, boolean verifiesHost) {
@@ -78,7 +79,17 @@ record RedirectTargetSelector(List<Target> nodes, int sharedPort, List<String> f
                     }
                 })
                 .toList();
-        return own.isEmpty() ? publicAddresses(component, Target::componentPort, needsCertificate) : own;
+        List<String> named = publicAddresses(component, Target::componentPort, needsCertificate);
+        boolean isIpv6 = own.stream().allMatch(address -> address.startsWith("["));
+        return own.isEmpty() || (isIpv6 && !named.isEmpty()) ? named : own;
+    }
+
+    @Override
+    public boolean usesFloatingAddress(ConnectionPeer peer) {
+        InetAddress used = peer.server().getAddress();
+        return peer.path() == ConnectionPeer.Path.DIRECT
+                && used != null
+                && floating.contains(NetUtil.toAddressString(used));
     }
 
     /** Omits a node that has lost its floating address, because its public name may lead back to this node. */

@@ -204,6 +204,7 @@ public final class SiteDrain implements AutoCloseable {
                     ErrorCategory.CONFLICT, "the drain of the site " + site + " was ended by \"site undrain\"");
         }
         List<String> pending = new ArrayList<>();
+        List<String> unmoved = new ArrayList<>();
         List<SiteMemberLoad> nodes = new ArrayList<>();
         for (Peer peer : nodesUp(site)) {
             SiteMemberLoad load = loads.get(peer.id());
@@ -212,6 +213,9 @@ public final class SiteDrain implements AutoCloseable {
             }
             if (load == null || !load.draining() || load.handingOver()) {
                 pending.add(peer.name());
+            }
+            if (load != null && !load.unmoved().isEmpty()) {
+                unmoved.add("on " + peer.name() + ", " + load.unmoved());
             }
         }
         long allocations = nodes.stream().mapToLong(SiteMemberLoad::allocations).sum();
@@ -235,7 +239,8 @@ public final class SiteDrain implements AutoCloseable {
                 edgeClients,
                 countCalls(site),
                 allocations,
-                pending);
+                pending,
+                unmoved);
     }
 
     private List<EdgeStatusSnapshot> edgesOf(String site) throws ConsoleException {

@@ -12,6 +12,7 @@ import org.trestle.runtime.console.OutputSchema;
  * @param calls the live calls on its call bridges
  * @param allocations the TURN allocations on its nodes and edges
  * @param pending its nodes and edges that are up, but have not started to drain, are handing over, or did not answer
+ * @param unmoved for each node, the call bridges that its drain has failed to move
  */
 record SiteDrainReport(
         String site,
@@ -22,7 +23,8 @@ record SiteDrainReport(
         int edgeClients,
         int calls,
         long allocations,
-        List<String> pending) {
+        List<String> pending,
+        List<String> unmoved) {
     static final OutputFields<SiteDrainReport> FIELDS = OutputFields.<SiteDrainReport>of()
             .with("site", OutputSchema.TEXT, SiteDrainReport::site)
             .with("suspended", OutputSchema.FLAG, SiteDrainReport::suspended)
@@ -33,6 +35,10 @@ record SiteDrainReport(
             .with("calls", OutputSchema.NUMBER, SiteDrainReport::calls)
             .with("allocations", OutputSchema.NUMBER, SiteDrainReport::allocations)
             .with("pending", OutputSchema.list(OutputSchema.TEXT), SiteDrainReport::pending)
+            .optional(
+                    "unmoved",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    each -> each.unmoved.isEmpty() ? null : each.unmoved)
             .with("empty", OutputSchema.FLAG, SiteDrainReport::isEmpty)
             .withText(SiteDrainReport::text);
 
@@ -49,7 +55,8 @@ record SiteDrainReport(
                 + edgeClients
                 + ", hosted calls: " + calls + ", relayed calls: " + allocations
                 + (leads ? "; it has the leader" : "")
-                + (pending.isEmpty() ? "" : "; waiting for " + String.join(", ", pending));
+                + (pending.isEmpty() ? "" : "; waiting for " + String.join(", ", pending))
+                + (unmoved.isEmpty() ? "" : "; " + String.join("; ", unmoved));
     }
 
     private String text() {
@@ -57,13 +64,17 @@ record SiteDrainReport(
         String state = suspended
                 ? "serving, because no other site has a node that is up; " + undo + " ends the drain"
                 : isEmpty()
-                        ? "empty: switch it off now, and run " + undo + " after the maintenance"
+                        ? (unmoved.isEmpty()
+                                        ? "empty: switch it off now"
+                                        : "empty, but not every call bridge has moved: check them")
+                                + ", and run " + undo + " after the maintenance"
                         : "draining; " + undo + " ends the drain";
         return "Site: " + site + "\nState: " + state + "\nLeader: " + (leads ? "yes" : "no") + "\nClient sessions: "
                 + sessions
                 + "\nCall bridge connections: " + components + "\nClients of edges: " + edgeClients + "\nHosted calls: "
                 + calls
                 + "\nRelayed calls: " + allocations + "\n"
-                + (pending.isEmpty() ? "" : "Waiting for: " + TerminalEscaper.of(String.join(", ", pending)) + "\n");
+                + (pending.isEmpty() ? "" : "Waiting for: " + TerminalEscaper.of(String.join(", ", pending)) + "\n")
+                + (unmoved.isEmpty() ? "" : "Not moved: " + TerminalEscaper.of(String.join("; ", unmoved)) + "\n");
     }
 }

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
  * @param accepts whether it accepts clients
  * @param relays whether its TURN relay is running and is not about to stop
  * @param handingOver whether a call bridge or a session's replica is still moving to another node
+ * @param unmoved describes the call bridges that its drain has failed to move; empty if there are none
  */
 record SiteMemberLoad(
         boolean draining,
@@ -18,9 +19,11 @@ record SiteMemberLoad(
         int maxSessions,
         int components,
         int allocations,
-        boolean handingOver) {
+        boolean handingOver,
+        String unmoved) {
     List<String> row() {
-        return Stream.of(draining, accepts, relays, sessions, maxSessions, components, allocations, handingOver)
+        return Stream.of(
+                        draining, accepts, relays, sessions, maxSessions, components, allocations, handingOver, unmoved)
                 .map(String::valueOf)
                 .toList();
     }
@@ -34,6 +37,7 @@ record SiteMemberLoad(
                 Integer.parseInt(row.get(4)),
                 Integer.parseInt(row.get(5)),
                 Integer.parseInt(row.get(6)),
-                Boolean.parseBoolean(row.get(7)));
+                Boolean.parseBoolean(row.get(7)),
+                row.size() > 8 ? row.get(8) : "");
     }
 }

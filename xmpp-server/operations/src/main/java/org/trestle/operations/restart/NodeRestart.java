@@ -53,6 +53,7 @@ final class NodeRestart {
 
     private final RestartTarget node;
     private final ConsoleRequest request;
+    private final BridgeReturnCheck bridges;
 
     /** The commands that return the node to service if it does not restart after all. */
     private final AtomicReference<List<String>> undo = new AtomicReference<>(List.of());
@@ -62,6 +63,7 @@ final class NodeRestart {
     NodeRestart(RestartTarget node, ConsoleRequest request) {
         this.node = node;
         this.request = request;
+        this.bridges = new BridgeReturnCheck(node, request);
     }
 
     Confirmation run() throws ConsoleException {
@@ -136,8 +138,12 @@ final class NodeRestart {
             steps.add("node restart-slot release");
         }
         undo.set(steps);
+        if (member.serves() && !member.is("witness")) {
+            bridges.beforeDrain(member.name());
+        }
         if (drains) {
             drain(member, drainTime);
+            bridges.afterDrain();
             // Another node may have failed during the drain.
             requireNotCanceled();
             node.execute(take);
@@ -218,7 +224,10 @@ final class NodeRestart {
         }
         require("serves, but its restart is incomplete", await(STEP_TIMEOUT, this::lostService));
         boolean isCatchingUp = await(STEP_TIMEOUT, () -> holdsSlot(after) ? "" : null) != null;
-        return restarted + ", serves, and has lost no service"
+        bridges.afterRestart();
+        return restarted
+                + (bridges.hasLostNothing() ? ", serves, and has lost no service" : ", and serves")
+                + bridges.describe()
                 + (isCatchingUp ? ". The next node gets its turn when the replicas are complete" : "");
     }
 

@@ -59,6 +59,12 @@ final class RedirectTargetSelectorTest {
     }
 
     @Test
+    void aComponentGetsAnIpv6AddressOnlyIfTheNodeHasNoName() {
+        assertEquals(List.of("b.example:5223"), nodes("fd00::2", "b.example").forComponent(INSIDE, false));
+        assertEquals(List.of("[fd00::2]:5223"), nodes("fd00::2", null).forComponent(INSIDE, false));
+    }
+
+    @Test
     void aComponentWithTlsGetsOnlyAHostThatTheCertificateCovers() {
         assertEquals(
                 List.of("b.example:5223"),

@@ -29,7 +29,7 @@ final class SiteDrainCheckTest {
     private long files;
 
     private static SiteMemberLoad load(boolean accepts, boolean relays, int maxSessions) {
-        return new SiteMemberLoad(false, accepts, relays, 50, maxSessions, 0, 0, false);
+        return new SiteMemberLoad(false, accepts, relays, 50, maxSessions, 0, 0, false, "");
     }
 
     private static NodeId id(int number) {

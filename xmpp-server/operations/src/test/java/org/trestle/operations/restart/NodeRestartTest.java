@@ -13,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.RecordingTerminal;
@@ -21,6 +22,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The order of the steps, and what remains after each failure. {@code PackageIT} restarts real nodes. */
 final class NodeRestartTest implements RestartTarget {
     private static final String HELD = "{'holder':'a'}";
+    private static final String EARLIER_END = "'endedCalls':[{'at':'2020-01-01T00:00:00Z','count':1}]";
 
     private final Map<String, String> options = new HashMap<>();
     private final List<String> steps = new ArrayList<>();
@@ -35,6 +37,12 @@ final class NodeRestartTest implements RestartTarget {
     private boolean stopped;
     private int calls;
     private int callsAfterDrain;
+    private String unmoved = ",'unmoved':[]";
+
+    /** The status of the node's bridge before the drain, after it, and after the restart; empty if there is none. */
+    private List<String> bridge = List.of();
+
+    private Duration waited = Duration.ZERO;
     private final RecordingTerminal terminal = new RecordingTerminal();
     private final NodeRestart restart =
             new NodeRestart(this, new ConsoleRequest(List.of(), options, terminal, true, null));
@@ -111,10 +119,49 @@ final class NodeRestartTest implements RestartTarget {
         assertTrue(restart.run().lines().get(0).endsWith("has ended 2 relayed calls"));
     }
 
+    private String restartWithBridge(String afterDrain, String afterRestart) throws ConsoleException {
+        bridge = List.of("{'connectedTo':['a'],'calls':2," + EARLIER_END + "}", afterDrain, afterRestart);
+        return restart.run().lines().get(0);
+    }
+
+    @Test
+    void aBridgeThatHasMovedIsNotMentioned() throws Exception {
+        String earlier = "{'connectedTo':['b']," + EARLIER_END + "}";
+        assertTrue(restartWithBridge(earlier, earlier).endsWith("has lost no service"));
+    }
+
+    @Test
+    void aBridgeThatReachesNoOtherNodeIsNamed() throws Exception {
+        unmoved = ",'unmoved':[{'address':'cb1.example.com','state':'staying'}]";
+        String result = restartWithBridge("{'connectedTo':['a']}", "{'connectedTo':['a']}");
+        assertTrue(result.contains("no service. The call bridge cb1.example.com reaches no other node"), result);
+    }
+
+    @Test
+    void aBridgeThatStaysAwayIsAwaitedAndNamed() throws Exception {
+        String result = restartWithBridge("{}", "{}");
+        assertTrue(result.contains(", and serves. The call bridge cb1 has not connected again"), result);
+        assertEquals(Duration.ofMinutes(2), waited);
+    }
+
+    @Test
+    void theEndedCallsOfABridgeThatHasReturnedAreCounted() throws Exception {
+        String result =
+                restartWithBridge("{}", "{'connectedTo':['a'],'endedCalls':[{'at':'2021-01-01T00:00:00Z','count':2}]}");
+        assertTrue(result.contains(", and serves. The call bridge cb1 has lost 2 calls"), result);
+    }
+
+    @Test
+    void theDrainOfThePreviousReleaseIsNotTrusted() throws Exception {
+        unmoved = "";
+        String result = restartWithBridge("{}", "{'connectedTo':['a']}");
+        assertTrue(result.contains(", and serves. The call bridge cb1 had no connection after the drain"), result);
+    }
+
     @Test
     void aMemberOfAnUnsupportedReleaseIsNotTouched() {
         peers = peers.replace("1.6.0", "1.5.0");
-        assertFails("it runs version 1.5.0, and a rolling upgrade needs 1.6.0", "");
+        assertFails("it runs version 1.5.0, and a rolling upgrade needs " + Cluster.PREVIOUS_RELEASE, "");
     }
 
     @Test
@@ -167,7 +214,11 @@ final class NodeRestartTest implements RestartTarget {
         if (command.equals("xmpp cluster status")) {
             json = "{'state':'%s','self':'1','peers':[%s]}".formatted(state, peers);
         } else if (command.equals("node status")) {
-            json = "{'allocations':" + calls + "}";
+            json = "{'allocations':" + calls + unmoved + "}";
+        } else if (command.equals("xmpp callbridge list")) {
+            json = bridge.isEmpty() ? json : "{'callbridges':[{'callbridge':'cb1','connectedTo':['a']}]}";
+        } else if (command.equals("xmpp callbridge status cb1")) {
+            json = bridge.get(stopped ? 2 : steps.size() - 1);
         } else if (command.endsWith("status")) {
             json = slot;
         } else {
@@ -210,5 +261,7 @@ final class NodeRestartTest implements RestartTarget {
     }
 
     @Override
-    public void pause(Duration time) {}
+    public void pause(Duration time) {
+        waited = waited.plus(time);
+    }
 }

@@ -246,7 +246,7 @@ final class ComponentGracePeriodTest extends StreamDrainerFixture {
         bridge.chat(alice.jid, "in flight");
         alice.expectMessage("in flight");
         pass(Duration.ofSeconds(1));
-        assertEquals(StreamError.Condition.SYSTEM_SHUTDOWN, bridge.ended().condition());
+        assertEquals(StreamError.Condition.CONNECTION_TIMEOUT, bridge.ended().condition());
         assertTrue(ready.isDone());
     }
 

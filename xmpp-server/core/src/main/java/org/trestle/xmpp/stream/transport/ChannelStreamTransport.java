@@ -298,6 +298,11 @@ public abstract class ChannelStreamTransport extends ChannelInboundHandlerAdapte
     }
 
     @Override
+    public final void reset() {
+        TlsRefusal.reset(context().channel());
+    }
+
+    @Override
     public final void discard() {
         output.discard();
     }
