@@ -119,6 +119,7 @@ final class StrandedComponentTest extends StreamDrainerFixture {
 
     @Test
     void aForcedDrainCutsItOffAndReportsItsEndedCalls() throws Exception {
+        TestCluster.await(leaving.callBridges.setGracePeriod("cb1", Duration.ofSeconds(15)));
         takeBack();
         targets.isForced = true;
         pass(Duration.ofSeconds(9));
@@ -126,10 +127,7 @@ final class StrandedComponentTest extends StreamDrainerFixture {
         assertFalse(isPortOpen());
         assertTrue(leaving.core.remaining().isHandingOver());
 
-        for (int second = 0; leaving.core.remaining().isHandingOver() && second < 600; second++) {
-            cluster.timers.advance(Duration.ofSeconds(1));
-            cluster.settle();
-        }
+        pass(Duration.ofSeconds(15));
         assertEquals(List.of(new UnmovedComponent(DOMAIN, State.CALLS_ENDED, 1, 0)), unmoved());
         alice.expectPresence(Presence.Type.UNAVAILABLE, OCCUPANT);
     }

@@ -97,6 +97,7 @@ final class StreamDrainerTest extends StreamDrainerFixture {
 
     @Test
     void bufferedStanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
+        TestCluster.await(leaving.callBridges.setGracePeriod("cb1", Duration.ofSeconds(5)));
         Peer bridge = leaving.component("cb1");
         Peer alice = cluster.node(1).client("alice", "phone");
         leave();

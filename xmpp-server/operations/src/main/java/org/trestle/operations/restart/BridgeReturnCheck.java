@@ -7,7 +7,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.Plurals;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -25,14 +24,16 @@ final class BridgeReturnCheck {
     private final RestartTarget node;
     private final ConsoleRequest request;
 
-    /** The number of each bridge's calls before the drain, by its name. */
-    private final Map<String, Long> calls = new TreeMap<>();
+    /**
+     * One address of a bridge, as it was before the drain.
+     *
+     * @param lastEnded when calls of it had last ended
+     */
+    private record Bridge(String name, String address, long calls, Instant lastEnded) {}
 
+    private final List<Bridge> bridges = new ArrayList<>();
     private final Set<String> losses = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
-
-    /** When calls of each bridge had last ended before the drain. */
-    private final Map<String, Instant> lastEnded = new TreeMap<>();
 
     BridgeReturnCheck(RestartTarget node, ConsoleRequest request) {
         this.node = node;
@@ -43,18 +44,19 @@ final class BridgeReturnCheck {
     void beforeDrain(String nodeName) {
         try {
             List<String> unmoved = records(node.query("node status").get("unmoved")).stream()
-                    .map(each -> each.get("address") + ".")
+                    .map(each -> String.valueOf(each.get("address")))
                     .toList();
-            for (Map<?, ?> bridge : records(node.query("xmpp callbridge list").get("callbridges"))) {
-                String name = String.valueOf(bridge.get("callbridge"));
-                if (list(bridge.get("connectedTo")).contains(nodeName)
-                        || unmoved.stream().anyMatch(address -> address.startsWith(name + "."))) {
-                    Map<String, @Nullable Object> status = status(name);
-                    calls.put(name, status.get("calls") instanceof Number count ? count.longValue() : 0L);
-                    records(status.get("endedCalls")).stream()
-                            .map(BridgeReturnCheck::timeOf)
-                            .max(Instant::compareTo)
-                            .ifPresent(at -> lastEnded.put(name, at));
+            for (Map<?, ?> listed : records(node.query("xmpp callbridge list").get("callbridges"))) {
+                String name = String.valueOf(listed.get("callbridge"));
+                for (Map<?, ?> status : statuses(name)) {
+                    String address = String.valueOf(status.get("address"));
+                    if (list(status.get("connectedTo")).contains(nodeName) || unmoved.contains(address)) {
+                        Instant lastEnded = records(status.get("endedCalls")).stream()
+                                .map(BridgeReturnCheck::timeOf)
+                                .max(Instant::compareTo)
+                                .orElse(Instant.MIN);
+                        bridges.add(new Bridge(name, address, number(status.get("calls")), lastEnded));
+                    }
                 }
             }
         } catch (ConsoleException unknown) {
@@ -74,12 +76,11 @@ final class BridgeReturnCheck {
                     losses.add("The call bridge " + bridge.get("description"));
                 }
             }
-            // The previous release reports nothing, and its drain waits for a bridge until the calls of that bridge
-            // end.
-            for (String name : unmoved == null ? calls.keySet() : Set.<String>of()) {
-                if (hasCalls(name) && !isConnected(status(name))) {
-                    losses.add("The call bridge " + name + " had no connection after the drain, so "
-                            + Plurals.count(calls.getOrDefault(name, 0L), "call") + " may have ended");
+            // The previous release reports nothing, and its drain waits for a bridge until its calls end.
+            for (Bridge bridge : unmoved == null ? bridges : List.<Bridge>of()) {
+                if (bridge.calls > 0 && !isConnected(status(bridge))) {
+                    losses.add("The call bridge " + bridge.address + " had no connection after the drain, so "
+                            + Plurals.count(bridge.calls, "call") + " may have ended");
                 }
             }
         } catch (ConsoleException unknown) {
@@ -89,14 +90,14 @@ final class BridgeReturnCheck {
 
     /** Waits for the bridges to connect again, to any node. */
     void afterRestart() throws ConsoleException {
-        List<String> awaited = new ArrayList<>(calls.keySet());
+        List<Bridge> awaited = new ArrayList<>(bridges);
         for (Duration waited = Duration.ZERO; !awaited.isEmpty(); waited = waited.plus(POLL_INTERVAL)) {
-            for (String name : List.copyOf(awaited)) {
-                Duration timeout = hasCalls(name) ? TIMEOUT_WITH_CALLS : TIMEOUT_WITHOUT_CALLS;
-                if (conclude(name, waited.compareTo(timeout) >= 0)) {
-                    awaited.remove(name);
+            for (Bridge bridge : List.copyOf(awaited)) {
+                Duration timeout = bridge.calls > 0 ? TIMEOUT_WITH_CALLS : TIMEOUT_WITHOUT_CALLS;
+                if (conclude(bridge, waited.compareTo(timeout) >= 0)) {
+                    awaited.remove(bridge);
                 } else if (waited.isZero()) {
-                    request.progress("waiting up to " + timeout.toSeconds() + " s for the call bridge " + name);
+                    request.progress("waiting up to " + timeout.toSeconds() + " s for " + bridge.address);
                 }
             }
             if (!awaited.isEmpty()) {
@@ -106,23 +107,26 @@ final class BridgeReturnCheck {
     }
 
     /** Returns whether the wait for this bridge is over. */
-    private boolean conclude(String name, boolean isOverdue) {
+    private boolean conclude(Bridge bridge, boolean isOverdue) {
         try {
-            Map<String, @Nullable Object> status = status(name);
+            Map<?, ?> status = status(bridge);
+            List<?> silent = list(status.get("unresponsive"));
             if (!isConnected(status) && !isOverdue) {
                 return false;
             }
+            String subject = "The call bridge " + bridge.address;
             if (!isConnected(status)) {
-                losses.add("The call bridge " + name + " has not connected again; run \"xmpp callbridge status " + name
-                        + "\"");
+                losses.add(subject + " has not connected again; run \"xmpp callbridge status " + bridge.name + "\"");
             }
             long ended = records(status.get("endedCalls")).stream()
-                    .filter(each -> timeOf(each).isAfter(lastEnded.getOrDefault(name, Instant.MIN)))
-                    .mapToLong(each -> each.get("count") instanceof Number count ? count.longValue() : 1)
+                    .filter(each -> timeOf(each).isAfter(bridge.lastEnded))
+                    .mapToLong(each -> number(each.get("count")))
                     .sum();
             if (ended > 0) {
-                losses.add("The call bridge " + name + " has lost " + Plurals.count(ended, "call") + "; \"xmpp log "
-                        + name + "\" shows why");
+                losses.add(subject + " has lost " + Plurals.count(ended, "call") + "; \"xmpp log " + bridge.address
+                        + "\" shows why");
+            } else if (!silent.isEmpty() && bridge.calls > 0) {
+                losses.add(subject + " may have lost calls, because these nodes did not answer: " + silent);
             }
             return true;
         } catch (ConsoleException unknown) {
@@ -150,19 +154,26 @@ final class BridgeReturnCheck {
         losses.add("The call bridges could not be checked: " + failure.getMessage());
     }
 
-    private boolean hasCalls(String name) {
-        return calls.getOrDefault(name, 0L) > 0;
+    private List<Map<?, ?>> statuses(String name) throws ConsoleException {
+        return records(node.query("xmpp callbridge status " + name).get("bridges"));
     }
 
-    private Map<String, @Nullable Object> status(String name) throws ConsoleException {
-        return node.query("xmpp callbridge status " + name);
+    private Map<?, ?> status(Bridge bridge) throws ConsoleException {
+        return statuses(bridge.name).stream()
+                .filter(each -> bridge.address.equals(each.get("address")))
+                .findFirst()
+                .orElse(Map.of());
+    }
+
+    private static long number(@Nullable Object value) {
+        return value instanceof Number number ? number.longValue() : 0;
     }
 
     private static Instant timeOf(Map<?, ?> endedCalls) {
         return Instant.parse(String.valueOf(endedCalls.get("at")));
     }
 
-    private static boolean isConnected(Map<String, @Nullable Object> status) {
+    private static boolean isConnected(Map<?, ?> status) {
         return !list(status.get("connectedTo")).isEmpty();
     }
 

@@ -22,6 +22,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The order of the steps, and what remains after each failure. {@code PackageIT} restarts real nodes. */
 final class NodeRestartTest implements RestartTarget {
     private static final String HELD = "{'holder':'a'}";
+    private static final String AWAY = "{'connectedTo':[]}";
     private static final String EARLIER_END = "'endedCalls':[{'at':'2020-01-01T00:00:00Z','count':1}]";
 
     private final Map<String, String> options = new HashMap<>();
@@ -139,23 +140,25 @@ final class NodeRestartTest implements RestartTarget {
 
     @Test
     void aBridgeThatStaysAwayIsAwaitedAndNamed() throws Exception {
-        String result = restartWithBridge("{}", "{}");
-        assertTrue(result.contains(", and serves. The call bridge cb1 has not connected again"), result);
+        String result = restartWithBridge(AWAY, AWAY);
+        assertTrue(result.contains(", and serves. The call bridge cb1.example.com has not connected again"), result);
         assertEquals(Duration.ofMinutes(2), waited);
     }
 
     @Test
     void theEndedCallsOfABridgeThatHasReturnedAreCounted() throws Exception {
         String result =
-                restartWithBridge("{}", "{'connectedTo':['a'],'endedCalls':[{'at':'2021-01-01T00:00:00Z','count':2}]}");
-        assertTrue(result.contains(", and serves. The call bridge cb1 has lost 2 calls"), result);
+                restartWithBridge(AWAY, "{'connectedTo':['a'],'endedCalls':[{'at':'2021-01-01T00:00:00Z','count':2}]}");
+        assertTrue(result.contains(", and serves. The call bridge cb1.example.com has lost 2 calls"), result);
     }
 
     @Test
     void theDrainOfThePreviousReleaseIsNotTrusted() throws Exception {
         unmoved = "";
-        String result = restartWithBridge("{}", "{'connectedTo':['a']}");
-        assertTrue(result.contains(", and serves. The call bridge cb1 had no connection after the drain"), result);
+        String result = restartWithBridge(AWAY, "{'connectedTo':['a']}");
+        assertTrue(
+                result.contains(", and serves. The call bridge cb1.example.com had no connection after the drain"),
+                result);
     }
 
     @Test
@@ -218,7 +221,8 @@ final class NodeRestartTest implements RestartTarget {
         } else if (command.equals("xmpp callbridge list")) {
             json = bridge.isEmpty() ? json : "{'callbridges':[{'callbridge':'cb1','connectedTo':['a']}]}";
         } else if (command.equals("xmpp callbridge status cb1")) {
-            json = bridge.get(stopped ? 2 : steps.size() - 1);
+            String status = bridge.get(stopped ? 2 : steps.size() - 1);
+            json = "{'bridges':[{'address':'cb1.example.com'," + status.substring(1) + "]}";
         } else if (command.endsWith("status")) {
             json = slot;
         } else {
