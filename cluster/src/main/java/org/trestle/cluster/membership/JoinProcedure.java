@@ -56,6 +56,7 @@ final class JoinProcedure {
     private final JoinLeaveNodeOperations host;
     private final NonMemberClient client;
     private final CrashPoint crashes;
+    private final JoinInterlock interlock;
     private final ClusterJoinFinalizer completion;
     private final MembershipStatusQuery statusQuery;
     private final MembershipJournal journal;
@@ -79,7 +80,12 @@ final class JoinProcedure {
     }
 
     JoinProcedure(
-            JoinLeaveNodeOperations host, NonMemberClient client, ClusterJoinFinalizer completion, CrashPoint crashes) {
+            JoinLeaveNodeOperations host,
+            NonMemberClient client,
+            ClusterJoinFinalizer completion,
+            JoinInterlock interlock,
+            CrashPoint crashes) {
+        this.interlock = interlock;
         this.host = host;
         this.client = client;
         this.completion = completion;
@@ -196,6 +202,16 @@ final class JoinProcedure {
     }
 
     private CompletionStage<Void> begin(JoinArguments arguments, boolean same) {
+        // A node that its cluster has removed or superseded takes no cluster away from a newcomer.
+        String newcomer = interlock.beginJoin(
+                host.caFingerprint(),
+                node -> arguments.expelled() || MembershipMetadataTable.removed(host.tables(), node) != null);
+        if (newcomer != null) {
+            return MembershipStepRunner.refuse(
+                    "node " + newcomer + " is joining this node's cluster, which would end if "
+                            + "this node joined another. This node is unchanged; \"xmpp cluster status\" shows whether that node "
+                            + "arrives. If it does not, try again in a minute.");
+        }
         MembershipJournal.Entry entry =
                 new MembershipJournal.Entry(MembershipJournal.Kind.JOIN, BEGUN, facts(arguments));
         MembershipStepRunner steps = new MembershipStepRunner(host.files(), crashes, arguments.progress());
@@ -241,7 +257,9 @@ final class JoinProcedure {
         }
         steps.work("join: rename", "", () -> directories.swap(directories.former, crashes));
         steps.work("join: commit", "", () -> journal.write(entry.after(SWAPPED)));
-        return steps.end().thenCompose(swapped -> completion.finish(arguments.progress()));
+        return steps.end()
+                .whenComplete((swapped, failure) -> interlock.endJoin())
+                .thenCompose(swapped -> completion.finish(arguments.progress()));
     }
 
     /** A site that takes over starts a new sequence of records. Any other former cluster continues this node's. */

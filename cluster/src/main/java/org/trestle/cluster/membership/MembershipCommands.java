@@ -58,13 +58,13 @@ public final class MembershipCommands implements Membership {
     private volatile CompletionStage<Void> automatic = CompletableFuture.completedFuture(null);
 
     public MembershipCommands(
-            JoinLeaveNodeOperations host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
+            JoinLeaveNodeOperations host, NonMemberClient client, TrustBundleStore trust, MembershipRequestHandler requests, CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.removal = new MemberRemover(host, crashes);
         this.trust = trust;
         this.completion = new ClusterJoinFinalizer(host, client, crashes);
-        this.joinProcedure = new JoinProcedure(host, client, completion, crashes);
+        this.joinProcedure = new JoinProcedure(host, client, completion, requests.interlock(), crashes);
         this.leaveProcedure = new LeaveProcedure(host, client, crashes);
         this.takeover = new TakeoverProcedure(host, leaveProcedure, crashes);
         this.statusQuery = new MembershipStatusQuery(host, client);

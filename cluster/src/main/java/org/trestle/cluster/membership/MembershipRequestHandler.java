@@ -64,6 +64,7 @@ public final class MembershipRequestHandler {
 
     private final JoinLeaveNodeOperations host;
     private final MemberRemover removal;
+    private final JoinInterlock interlock;
     private volatile @Nullable PeerDiscovery peers;
     private volatile Function<byte[], CompletionStage<byte[]>> takeoverNotices =
             request -> MembershipStepRunner.refuse("this node is starting");
@@ -71,6 +72,11 @@ public final class MembershipRequestHandler {
     public MembershipRequestHandler(JoinLeaveNodeOperations host, CrashPoint crashes) {
         this.host = host;
         this.removal = new MemberRemover(host, crashes);
+        this.interlock = new JoinInterlock(() -> host.timers().nanos());
+    }
+
+    JoinInterlock interlock() {
+        return interlock;
     }
 
     /** An admission request in the form in which a follower forwards it. */
@@ -192,6 +198,12 @@ public final class MembershipRequestHandler {
             boolean mayDie = holder != null && holder.up();
             return done(AdmissionProtocol.Response.refusal(
                     mayDie ? AdmissionProtocol.Verdict.LATER : AdmissionProtocol.Verdict.REFUSED, policyError));
+        }
+        if (!interlock.tryAdmit(request.id(), request.name(), host.caFingerprint())) {
+            return done(AdmissionProtocol.Response.refusal(
+                    AdmissionProtocol.Verdict.REFUSED,
+                    "node " + host.name() + " is itself joining another cluster, so it admits no node. This node is "
+                            + "unchanged. When that join has ended, run \"xmpp cluster invite\" there again."));
         }
         CompletionStage<Void> cleared = CompletableFuture.completedFuture(null);
         if (holder != null) {

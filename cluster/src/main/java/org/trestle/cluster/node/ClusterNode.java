@@ -116,7 +116,8 @@ public final class ClusterNode implements Cluster, Membership, MachineRecovery {
         host.beforeJoining(time::reset);
         this.certificates = new CertificateRenewer(
                 this, host, host, new BackgroundTaskHealth("cluster-certificates", components.metrics()));
-        this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);
+        this.commands = new MembershipCommands(
+                host, components.links().nonMemberClient(), components.trust(), host.requests(), crashes);
         this.siteRecovery =
                 new SiteRecoveryCommands(host, commands, components.links().nonMemberClient(), components.rpc());
         host.requests().onTakeoverNotice(siteRecovery::handleNotice);
