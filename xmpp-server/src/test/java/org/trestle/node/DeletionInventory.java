@@ -112,6 +112,9 @@ final class DeletionInventory {
                                     "xmpp cluster keep-history",
                                     "MachineRecoveryIT#theRestoredMajorityKeepsItsHistoryAndTheOtherNodeSetsItsFilesAside"),
                             new Proof(
+                                    "xmpp cluster fence",
+                                    "SurvivorIT#onlyAForcedOrderFencesAServingClusterAndTheFenceCanBeLifted"),
+                            new Proof(
                                     "site takeover, site rejoin",
                                     "TakeoverIT#theMinorityTakesOverFromItsNewestLogAndTheMajorityRejoins"))),
             new Row(
@@ -314,7 +317,7 @@ final class DeletionInventory {
             xmpp callbridge add-secret, xmpp callbridge drain, xmpp callbridge grace, xmpp callbridge grant, xmpp callbridge handover,
             xmpp callbridge retire-secret, xmpp callbridge rotate-secret, xmpp callbridge set-secret, xmpp callbridge switch,
             xmpp callbridge undrain, xmpp certs, xmpp clock repair, xmpp cluster ca rotate, xmpp cluster enable, xmpp cluster form,
-            xmpp cluster initialize, xmpp cluster invite, xmpp cluster relocate, xmpp cluster trust, xmpp component add,
+            xmpp cluster initialize, xmpp cluster invite, xmpp cluster relocate, xmpp cluster trust, xmpp cluster unfence, xmpp component add,
             xmpp component convert, xmpp component federation, xmpp component grant, xmpp component retire-secret,
             xmpp component rotate-secret, xmpp component set-secret, xmpp contact set, xmpp disable, xmpp domain, xmpp drain, xmpp enable,
             xmpp export, xmpp federation allow, xmpp federation ca add, xmpp federation deny, xmpp federation limit, xmpp federation mode,

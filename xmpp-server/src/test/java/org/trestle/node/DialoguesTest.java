@@ -176,6 +176,7 @@ final class DialoguesTest {
         }
         switch (what) {
             case "edges in both sites, and the only bridge and two files in the west" -> node.sites.addServices();
+            case "this node has left by force" -> node.sites.leaveByForce();
             case "leader" ->
                 node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "the two other nodes were restored and have served" -> node.machines.restoreOthers();

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -173,8 +174,8 @@ final class FakeSites implements SiteRecovery {
         progress.accept("reading all data on this node's disk");
         former.clear();
         members(false)
-                .forEach(lost -> former.add(
-                        new FormerMember(lost.name(), lost.cluster(), lost.placement(), former.isEmpty(), false)));
+                .forEach(lost -> former.add(new FormerMember(
+                        lost.name(), lost.cluster(), lost.placement(), former.isEmpty(), false, true)));
         show(members(true));
         return CompletableFuture.completedFuture(null);
     }
@@ -194,6 +195,34 @@ final class FakeSites implements SiteRecovery {
     @Override
     public List<FormerMember> formerMembers() {
         return List.copyOf(former);
+    }
+
+    /** Records the members that are down as those of a cluster that this node has left by force. */
+    void leaveByForce() {
+        former.clear();
+        members(false)
+                .forEach(lost -> former.add(
+                        new FormerMember(lost.name(), lost.cluster(), lost.placement(), false, true, false)));
+        show(members(true));
+    }
+
+    /** Only the first former member answers. */
+    @Override
+    public CompletionStage<List<String>> fence(Set<String> names, boolean isForced) {
+        String first = former.getFirst().name();
+        former.replaceAll(member -> new FormerMember(
+                member.name(),
+                member.address(),
+                member.placement(),
+                member.name().equals(first),
+                true,
+                true));
+        return CompletableFuture.completedFuture(List.of(first));
+    }
+
+    @Override
+    public CompletionStage<Boolean> unfence() {
+        return CompletableFuture.completedFuture(false);
     }
 
     @Override

@@ -215,7 +215,9 @@ final class RebootedSurvivorTest {
     @Order(6)
     void theRecoveryOfTheManualEndsWithTheData() throws Exception {
         survivor.run("xmpp cluster disable --force");
-        survivor.run("xmpp cluster initialize");
+        assertContains(
+                "n2 are not fenced", survivor.attempt("xmpp cluster initialize").notes());
+        assertContains("fenced on their return", survivor.run("xmpp cluster fence n2"));
         survivor.run("xmpp enable");
         survivor.awaitServing();
         assertHasTheData(survivor);

@@ -41,6 +41,7 @@ final class SettingsCoverageTest {
             edge add, edge remove, site forget, site rejoin, site resume, site takeover, xmpp cluster ca rotate, xmpp cluster disable,
             xmpp cluster enable, xmpp cluster form, xmpp cluster initialize, xmpp cluster invite, xmpp cluster join, xmpp cluster keep-history,
             xmpp cluster forget-address, xmpp cluster relocate, xmpp cluster remove, xmpp cluster secrets replace, xmpp cluster trust, xmpp reset,
+            xmpp cluster fence, xmpp cluster unfence,
             """;
 
     private static final String SETTINGS_OF_ONE_NODE = """

@@ -1,6 +1,7 @@
 package org.trestle.cluster.api;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -59,8 +60,10 @@ public interface SiteRecovery {
      *
      * @param fenced whether it has confirmed to this node that it will not serve with its old state
      * @param givenUp whether a forced recovery has declared it lost, so that the cluster neither invites it nor waits for it
+     * @param notified whether the cluster fences it as soon as it can reach it. After a recovery, that needs {@link #fence}
      */
-    record FormerMember(String name, NodeAddress address, Placement placement, boolean fenced, boolean givenUp) {}
+    record FormerMember(
+            String name, NodeAddress address, Placement placement, boolean fenced, boolean givenUp, boolean notified) {}
 
     /** Asks all members for their state, and changes nothing. Fails if a takeover is not allowed now. */
     CompletionStage<TakeoverPlan> planTakeover();
@@ -81,6 +84,17 @@ public interface SiteRecovery {
     CompletionStage<Void> resumeAlone();
 
     List<FormerMember> formerMembers();
+
+    /**
+     * Fences the former members with these names after a forced recovery, now or when they return. A stand-alone node becomes a
+     * cluster for that. Completes with the names of those that have confirmed it. Fails if their cluster continues.
+     *
+     * @param isForced whether the members that answer now are fenced even if their cluster continues
+     */
+    CompletionStage<List<String>> fence(Set<String> names, boolean isForced);
+
+    /** Lifts the fence that a forced recovery has put on this node, which keeps its data. Completes with whether there was one. */
+    CompletionStage<Boolean> unfence();
 
     /**
      * Stops notifying the former members with this name or site label, and revokes their invitations. Completes with

@@ -1,7 +1,9 @@
 package org.trestle.cluster.log;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -114,6 +116,11 @@ public interface ReplicatedLog {
     default CompletionStage<LastEntry> lastEntry() {
         LogStatus status = status();
         return CompletableFuture.completedFuture(new LastEntry(status.term(), status.commitIndex()));
+    }
+
+    /** Completes with the time at which a leader created the last entry in this node's log, if that is known. It needs no quorum. */
+    default CompletionStage<Optional<Instant>> lastEntryTime() {
+        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     /** Returns how far this node has got in receiving and applying the log. */

@@ -23,13 +23,14 @@ import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.takeover.ActiveSignerException;
+import org.trestle.cluster.takeover.NoticeRefusedException;
+import org.trestle.cluster.takeover.NoticeRefusedException.Reason;
 import org.trestle.cluster.takeover.TakeoverNotice;
 import org.trestle.cluster.transport.PeerException;
 
 /**
- * Keeps sending a {@link TakeoverNotice} to each member of the superseded cluster until it has rejoined. Every member of
- * the new cluster does so, with or without a quorum. All work runs on the executor for file I/O.
+ * Keeps sending a {@link TakeoverNotice} to each {@linkplain FormerMemberRow#isNotified notified} member of the superseded
+ * cluster until it has rejoined or refuses. Every member of the new cluster does so, with or without a quorum. All work runs on the executor for file I/O.
  */
 final class FormerMemberNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FormerMemberNotifier.class);
@@ -44,9 +45,6 @@ final class FormerMemberNotifier implements AutoCloseable {
 
     /** A confirmed notice is repeated, because that makes the node retry a failed join. */
     private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(10);
-
-    /** The response of a cluster that has not been superseded; see {@link ActiveSignerException}. */
-    static final byte SIGNER_IS_ACTIVE = 1;
 
     private record Confirmation(byte[] notice, long nanos) {}
 
@@ -88,7 +86,12 @@ final class FormerMemberNotifier implements AutoCloseable {
         scheduled.set(false);
         List<FormerMemberRow> formerMembers = FormerMemberRow.all(host.tables());
         List<NodeId> ids = formerMembers.stream().map(FormerMemberRow::id).toList();
-        confirmed.keySet().retainAll(ids);
+        confirmed
+                .keySet()
+                .retainAll(formerMembers.stream()
+                        .filter(FormerMemberRow::isNotified)
+                        .map(FormerMemberRow::id)
+                        .toList());
         rivals.retainOnly(ids);
         if (formerMembers.isEmpty()) {
             return;
@@ -110,7 +113,9 @@ final class FormerMemberNotifier implements AutoCloseable {
                 Row unused = former.invitationRow();
                 updates.put(unused.table(), unused.key(), unused.value());
             }
-            send(former, notice(former, status).encode());
+            if (former.isNotified()) {
+                send(former, notice(former, status).encode());
+            }
         }
         Change change = updates.build();
         if (status.role() == NodeRole.LEADER && !change.ops().isEmpty()) {
@@ -139,7 +144,7 @@ final class FormerMemberNotifier implements AutoCloseable {
      */
     private static TakeoverNotice notice(FormerMemberRow former, ClusterStatus status) {
         if (!former.isInvited()) {
-            return new TakeoverNotice(former.proof(), "", List.of(), false);
+            return TakeoverNotice.withoutInvitation(former.proof(), false);
         }
         Set<String> sites = status.servers().stream()
                 .filter(Peer::voting)
@@ -154,7 +159,11 @@ final class FormerMemberNotifier implements AutoCloseable {
                 .map(Peer::cluster)
                 .toList();
         return new TakeoverNotice(
-                former.proof(), former.token().encode(), members, serves(status) && (wanted || former.joinsAtOnce()));
+                former.proof(),
+                former.token().encode(),
+                members,
+                serves(status) && (wanted || former.joinsAtOnce()),
+                false);
     }
 
     static boolean serves(ClusterStatus status) {
@@ -173,10 +182,11 @@ final class FormerMemberNotifier implements AutoCloseable {
         CompletionStage<Void> retryDue = Retry.pause(host.timers(), retryInterval);
         client.call(former.address(), former.caFingerprint(), TakeoverNotice.SUBJECT, binding -> notice)
                 .whenComplete((answer, failure) -> {
+                    Reason refusal = failure == null ? NoticeRefusedException.reasonIn(answer) : null;
                     if (failure != null && !former.joinsAtOnce() && mayHaveAnotherCa(failure)) {
                         rivals.ask(former);
-                    } else if (failure == null && answer.length > 0 && answer[0] == SIGNER_IS_ACTIVE) {
-                        forgetClusterOf(former);
+                    } else if (refusal != null) {
+                        withdraw(former, refusal); // The next response repeats a change that has failed.
                     } else if (failure == null) {
                         rivals.forget(former.id());
                         confirmed.put(
@@ -191,16 +201,23 @@ final class FormerMemberNotifier implements AutoCloseable {
                 });
     }
 
-    /** Otherwise this copy would fence the original cluster as soon as one of its members restarts. */
-    private void forgetClusterOf(FormerMemberRow member) {
+    /** Stops notifying the cluster of a member that has refused. Otherwise the notice could fence another of its members. */
+    CompletionStage<Void> withdraw(FormerMemberRow member, Reason refusal) {
         Change.Builder change = Change.of();
-        FormerMemberRow.all(host.tables()).stream()
-                .filter(former -> Arrays.equals(former.proof(), member.proof()))
-                .forEach(former -> former.delete(change));
-        host.tables()
-                .commit(change.build()) // The next response repeats a change that has failed.
+        for (FormerMemberRow former : FormerMemberRow.all(host.tables())) {
+            if (Arrays.equals(former.proof(), member.proof())) {
+                switch (refusal) {
+                    case SIGNER_IS_ACTIVE -> former.delete(change);
+                    case CLUSTER_CONTINUES -> former.setNotified(change, false);
+                }
+            }
+        }
+        return host.tables()
+                .commit(change.build())
                 .thenRun(() -> LOG.warn(
-                        "this cluster was recovered from a copy of a machine that still serves with {}, so it does not fence that cluster",
+                        refusal == Reason.SIGNER_IS_ACTIVE
+                                ? "this cluster was recovered from a copy of a machine that still serves with {}, so it does not fence that cluster"
+                                : "the cluster of former member {} continues, so there are two clusters; \"xmpp cluster fence\" shows the choices",
                         member.name()));
     }
 

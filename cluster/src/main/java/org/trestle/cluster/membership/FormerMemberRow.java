@@ -22,6 +22,7 @@ import org.trestle.cluster.takeover.Takeover;
  * @param proof the signed {@link Takeover}
  * @param token the node's invitation
  * @param joinsAtOnce whether an operator has already decided against the node's history
+ * @param isNotified whether the cluster sends its notice, which fences the node. After a recovery, that needs an operator's order
  */
 record FormerMemberRow(
         NodeId id,
@@ -31,7 +32,8 @@ record FormerMemberRow(
         String caFingerprint,
         byte[] proof,
         InviteToken token,
-        boolean joinsAtOnce) {
+        boolean joinsAtOnce,
+        boolean isNotified) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final String PREFIX = "former/";
 
@@ -55,7 +57,8 @@ record FormerMemberRow(
                                 in.readUTF(),
                                 VersionedEncoding.bytes(in),
                                 InviteToken.parse(in.readUTF()),
-                                in.available() > 0 && in.readBoolean())))
+                                in.available() > 0 && in.readBoolean(),
+                                in.available() == 0 || in.readBoolean())))
                 .toList();
     }
 
@@ -70,7 +73,14 @@ record FormerMemberRow(
 
     /** Returns the record of a node that now belongs to the cluster with this CA, and must leave it. */
     FormerMemberRow joiningAtOnceFrom(String rivalCa) {
-        return new FormerMemberRow(id, name, address, placement, rivalCa, proof, token, true);
+        return new FormerMemberRow(id, name, address, placement, rivalCa, proof, token, true, true);
+    }
+
+    /** Adds this record to the change, with another value of {@link #isNotified}. */
+    void setNotified(Change.Builder change, boolean now) {
+        Row row =
+                new FormerMemberRow(id, name, address, placement, caFingerprint, proof, token, joinsAtOnce, now).row();
+        change.put(row.table(), row.key(), row.value());
     }
 
     /** Returns the row of the unused invitation. */
@@ -90,6 +100,7 @@ record FormerMemberRow(
             VersionedEncoding.bytes(out, proof);
             out.writeUTF(token.encode());
             out.writeBoolean(joinsAtOnce);
+            out.writeBoolean(isNotified);
         });
         return new Row(MembershipMetadataTable.TABLE, PREFIX + id, value, 0);
     }

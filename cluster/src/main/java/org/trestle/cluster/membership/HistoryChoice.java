@@ -87,6 +87,7 @@ final class HistoryChoice {
                     ca,
                     proof,
                     InviteToken.create(ca, host.random()),
+                    true,
                     true);
             return put(put(Change.of(), former.invitationRow()), former.row()).build();
         } catch (IOException unreadable) {

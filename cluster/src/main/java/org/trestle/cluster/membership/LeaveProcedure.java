@@ -35,7 +35,7 @@ import org.trestle.cluster.takeover.Takeover;
  * confirmation it never uses that identity again.
  *
  * <p>A node that leaves without a quorum may be the survivor of a forced recovery, or may only have been cut off. It records
- * the other members as a {@link TakeoverProcedure} does, but fences them only once an operator makes it a cluster.
+ * the other members as a {@link TakeoverProcedure} does, but fences them only on an order; see {@link RecoveryFence}.
  */
 final class LeaveProcedure {
     private static final Logger LOG = LoggerFactory.getLogger(LeaveProcedure.class);
@@ -121,9 +121,9 @@ final class LeaveProcedure {
         boolean skipNotification = expelled || host.others().isEmpty() || lost;
         if (lost) {
             progress.accept(
-                    "leaving without notifying the other members: \"xmpp cluster initialize\" here replaces their "
-                            + "cluster, and fences them; to keep it instead, run \"xmpp cluster remove " + host.self()
-                            + "\" there");
+                    "leaving without notifying the other members, whose cluster is not affected. If they are permanently lost, "
+                            + "\"xmpp cluster fence\" shows how to keep them from serving again; otherwise run "
+                            + "\"xmpp cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
         // If an interrupted attempt to leave is resumed without quorum, reuse the copy of the tables that it saved. A

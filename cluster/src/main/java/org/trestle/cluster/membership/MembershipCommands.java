@@ -58,7 +58,11 @@ public final class MembershipCommands implements Membership {
     private volatile CompletionStage<Void> automatic = CompletableFuture.completedFuture(null);
 
     public MembershipCommands(
-            JoinLeaveNodeOperations host, NonMemberClient client, TrustBundleStore trust, MembershipRequestHandler requests, CrashPoint crashes) {
+            JoinLeaveNodeOperations host,
+            NonMemberClient client,
+            TrustBundleStore trust,
+            MembershipRequestHandler requests,
+            CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.removal = new MemberRemover(host, crashes);
@@ -88,14 +92,15 @@ public final class MembershipCommands implements Membership {
 
     private CompletionStage<Void> becomeFirstMember(Consumer<String> progress) {
         progress.accept("making this node the first member of a cluster");
+        Change.Builder change = Change.of()
+                .put(MembershipMetadataTable.TABLE, MembershipMetadataTable.CLUSTERED, new byte[] {1}, Change.ABSENT);
+        // The rows that an earlier release or an earlier cluster has left here would begin to fence now, without an
+        // order.
+        FormerMemberRow.all(host.tables()).stream()
+                .filter(FormerMemberRow::isRecovery)
+                .forEach(former -> former.setNotified(change, false));
         return host.tables()
-                .commit(Change.of()
-                        .put(
-                                MembershipMetadataTable.TABLE,
-                                MembershipMetadataTable.CLUSTERED,
-                                new byte[] {1},
-                                Change.ABSENT)
-                        .build())
+                .commit(change.build())
                 .thenAccept(outcome -> LOG.info("first member of a cluster: node={}", host.self()));
     }
 

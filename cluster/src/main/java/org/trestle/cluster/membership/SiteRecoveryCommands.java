@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,8 +29,8 @@ import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Placement;
 import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.pki.InviteToken;
-import org.trestle.cluster.takeover.ActiveSignerException;
 import org.trestle.cluster.takeover.MemberReport;
+import org.trestle.cluster.takeover.NoticeRefusedException;
 import org.trestle.cluster.takeover.StaleStateGuard;
 import org.trestle.cluster.takeover.StaleStateGuard.Supersession;
 
@@ -50,6 +51,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
     private final FormerMemberNotifier notifier;
     private final RivalClusters rivals;
     private final HistoryChoice choice;
+    private final RecoveryFence fence;
     private final AtomicBoolean joining = new AtomicBoolean();
 
     public SiteRecoveryCommands(
@@ -60,6 +62,7 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
         this.rivals = new RivalClusters(host, client);
         this.notifier = new FormerMemberNotifier(host, client, rivals);
         this.choice = new HistoryChoice(host, membership, rivals);
+        this.fence = new RecoveryFence(host, membership, client, notifier);
         rpc.register(TAKE_OVER, request -> takeOverOnRequest());
     }
 
@@ -248,8 +251,8 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                     }
                     return new byte[0];
                 })
-                .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof ActiveSignerException
-                        ? CompletableFuture.completedFuture(new byte[] {FormerMemberNotifier.SIGNER_IS_ACTIVE})
+                .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof NoticeRefusedException refused
+                        ? CompletableFuture.completedFuture(refused.encode())
                         : CompletableFuture.failedFuture(failure));
     }
 
@@ -321,9 +324,20 @@ public final class SiteRecoveryCommands implements SiteRecovery, AutoCloseable {
                         former.address(),
                         former.placement(),
                         notifier.isFenced(former.id()),
-                        former.isRecovery()))
+                        former.isRecovery(),
+                        former.isNotified() && MembershipMetadataTable.clustered(host.tables())))
                 .sorted(Comparator.comparing(FormerMember::name))
                 .toList();
+    }
+
+    @Override
+    public CompletionStage<List<String>> fence(Set<String> names, boolean isForced) {
+        return fence.fence(names, isForced);
+    }
+
+    @Override
+    public CompletionStage<Boolean> unfence() {
+        return guard().thenCompose(StaleStateGuard::lift);
     }
 
     @Override

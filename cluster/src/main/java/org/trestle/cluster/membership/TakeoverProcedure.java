@@ -124,7 +124,8 @@ final class TakeoverProcedure {
                         caFingerprint(old),
                         proof,
                         InviteToken.create(successor, host.random()),
-                        isChoice);
+                        isChoice,
+                        !takeover.isRecovery());
                 if (former.isInvited()) {
                     rows.add(former.invitationRow());
                 }

@@ -13,6 +13,7 @@ import io.atomix.protocols.raft.protocol.PollResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.protocols.raft.storage.log.entry.TimestampedEntry;
 import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.storage.journal.Indexed;
@@ -21,11 +22,13 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -629,6 +632,19 @@ final class AtomixLog implements ReplicatedLog {
                         writer -> {
                             var last = writer.getLastEntry();
                             return new LastEntry(last == null ? 0 : last.entry().term(), writer.getLastIndex());
+                        },
+                        raft.getThreadContext());
+    }
+
+    @Override
+    public CompletionStage<Optional<Instant>> lastEntryTime() {
+        return CompletableFuture.completedFuture(raft.getLogWriter())
+                .thenApplyAsync(
+                        writer -> {
+                            var last = writer.getLastEntry();
+                            return last != null && last.entry() instanceof TimestampedEntry stamped
+                                    ? Optional.of(Instant.ofEpochMilli(stamped.timestamp()))
+                                    : Optional.empty();
                         },
                         raft.getThreadContext());
     }

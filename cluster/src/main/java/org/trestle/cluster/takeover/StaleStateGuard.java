@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -39,7 +42,8 @@ import org.trestle.cluster.transport.TransportIdentity;
  * others, even if the old majority is together again. This is the case in three situations:
  *
  * <ul>
- * <li>The member has received a {@link TakeoverNotice}. This is permanent.
+ * <li>The member has received a {@link TakeoverNotice}. This lasts until it joins the new cluster, or an operator
+ *     {@linkplain #lift lifts} the fence of a recovery.
  * <li>A takeover is in progress in its site.
  * <li>It has just started or has been out of service for long, and the {@link TakeoverEvidence} does not yet allow it to
  *     go on. Without several sites, it waits only as long as a notice needs to arrive.
@@ -67,6 +71,12 @@ public final class StaleStateGuard implements AutoCloseable {
     /** This file exists from the discovery of a second history until all members have the same one again. */
     private static final String DIVERGED_FILE = "diverged";
 
+    /** This file holds {@link #dismissedProof}. */
+    private static final String DISMISSED_FILE = "dismissed-recovery";
+
+    /** The time of a recovery is rounded down to a second, and comes from another clock than that of a log entry. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(2);
+
     private static final byte[] EMPTY = new byte[0];
 
     /** A verified notice. */
@@ -87,6 +97,10 @@ public final class StaleStateGuard implements AutoCloseable {
     private volatile @Nullable ReplicatedLog log;
     private volatile @Nullable Supersession supersession;
     private volatile Map<NodeId, Placement> placements;
+
+    /** The proof of the last recovery that this member has refused or an operator has lifted. Only a forced notice overrides that. */
+    private final AtomicReference<byte[]> dismissedProof = new AtomicReference<>(EMPTY);
+
     private volatile boolean severalSites;
 
     /** Whether the node has been a member together with others, one of which may have been recovered by force. */
@@ -130,6 +144,9 @@ public final class StaleStateGuard implements AutoCloseable {
         placements = Map.copyOf(PlacementFile.read(directory));
         severalSites = hasSeveralSites(placements);
         diverged = Files.exists(directory.resolve(DIVERGED_FILE));
+        if (Files.exists(directory.resolve(DISMISSED_FILE))) {
+            dismissedProof.set(Files.readAllBytes(directory.resolve(DISMISSED_FILE)));
+        }
         TakeoverNotice stored = TakeoverNotice.read(directory);
         if (stored != null) {
             supersession = new Supersession(Takeover.ofStored(stored.proof()), stored);
@@ -277,7 +294,8 @@ public final class StaleStateGuard implements AutoCloseable {
             String survivor = superseded.takeover().recoveredNode();
             return "the cluster was recovered from node " + survivor + " at "
                     + superseded.takeover().at()
-                    + ", so this node's state is superseded and it refuses connections. To rejoin, run \"xmpp cluster invite\" on "
+                    + ", so this node is fenced and refuses connections. Its data is unchanged. If that was a mistake, run "
+                    + "\"xmpp cluster unfence\" on each fenced node. To give this node's data up instead, run \"xmpp cluster invite\" on "
                     + survivor + ", and the printed command here.";
         }
         if (superseded != null) {
@@ -313,24 +331,41 @@ public final class StaleStateGuard implements AutoCloseable {
      * Like {@link #accept(byte[])}, but also accepts a notice from outside this node's cluster.
      *
      * @param rival returns the verified takeover of such a notice, and null for any other
-     * @param isUp whether this node hears a member; see {@link ActiveSignerException}
+     * @param isUp whether this node hears a member; see {@link NoticeRefusedException.Reason#SIGNER_IS_ACTIVE}
      */
     public CompletionStage<Supersession> accept(
             byte[] request, Function<TakeoverNotice, @Nullable Takeover> rival, Predicate<NodeId> isUp) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        TakeoverNotice notice = TakeoverNotice.decode(request);
-                        Takeover ofRival = rival.apply(notice);
-                        return store(notice, ofRival == null ? verify(notice, isUp) : ofRival);
-                    } catch (IOException refused) {
-                        throw new CompletionException(refused);
-                    }
-                },
-                files);
+        return lastEntryTime()
+                .thenApplyAsync(
+                        lastWrite -> {
+                            try {
+                                TakeoverNotice notice = TakeoverNotice.decode(request);
+                                Takeover ofRival = rival.apply(notice);
+                                return store(notice, ofRival == null ? verify(notice, isUp, lastWrite) : ofRival);
+                            } catch (IOException refused) {
+                                throw new CompletionException(refused);
+                            }
+                        },
+                        files);
     }
 
-    private Takeover verify(TakeoverNotice notice, Predicate<NodeId> isUp) throws IOException {
+    /** A stalled disk blocks the thread that knows the last entry, and must not keep this member from being fenced. */
+    private CompletionStage<Optional<Instant>> lastEntryTime() {
+        ReplicatedLog open = log;
+        if (open == null || serving || supersession != null) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        CompletableFuture<Optional<Instant>> time = new CompletableFuture<>();
+        Timers.Timer timeout = timers.after(REQUEST_TIMEOUT, () -> time.complete(Optional.empty()));
+        open.lastEntryTime().whenComplete((found, failure) -> {
+            timeout.cancel();
+            time.complete(failure == null ? found : Optional.empty());
+        });
+        return time;
+    }
+
+    private Takeover verify(TakeoverNotice notice, Predicate<NodeId> isUp, Optional<Instant> lastWrite)
+            throws IOException {
         SignedStatement statement = SignedStatement.verify(notice.proof(), identity.authorities());
         if (members().stream().noneMatch(member -> member.id().equals(statement.signer()))) {
             throw new IOException("node " + statement.signer() + " is not a member of this node's cluster");
@@ -340,15 +375,75 @@ public final class StaleStateGuard implements AutoCloseable {
             throw new IOException("the notice is meant for another node");
         }
         if (takeover.isRecovery() && serving && isUp.test(statement.signer())) {
-            throw new ActiveSignerException(statement.signer());
+            throw new NoticeRefusedException(NoticeRefusedException.Reason.SIGNER_IS_ACTIVE);
+        }
+        // Only a leader creates entries, so a later one shows that a majority has worked since the recovery.
+        boolean hasLaterWrites =
+                lastWrite.filter(takeover.at().plus(CLOCK_TOLERANCE)::isBefore).isPresent();
+        if (takeover.isRecovery()
+                && supersession == null
+                && !notice.isForced()
+                && (serving || hasLaterWrites || isDismissed(notice.proof()))) {
+            if (!isDismissed(notice.proof())) {
+                LOG.warn(
+                        "node {} has recovered this cluster by force although it continues; refusing to be fenced",
+                        takeover.recoveredNode());
+                dismiss(notice.proof());
+            }
+            throw new NoticeRefusedException(NoticeRefusedException.Reason.CLUSTER_CONTINUES);
         }
         return takeover;
     }
 
-    private Supersession store(TakeoverNotice notice, Takeover takeover) throws IOException {
+    private boolean isDismissed(byte[] proof) {
+        return Arrays.equals(dismissedProof.get(), proof);
+    }
+
+    private void dismiss(byte[] proof) throws IOException {
+        requireOpen();
+        dismissedProof.set(proof);
+        DurableFiles.write(directory.resolve(DISMISSED_FILE), proof);
+    }
+
+    private void requireOpen() throws IOException {
         if (closed) {
             throw new IOException("this node is joining or leaving a cluster");
         }
+    }
+
+    /** Ends the fence of a recovery, so that the member takes part in its cluster again. Completes with whether it was fenced. */
+    public CompletionStage<Boolean> lift() {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return liftNow();
+                    } catch (IOException | MembershipException refused) {
+                        throw new CompletionException(refused);
+                    }
+                },
+                files);
+    }
+
+    private boolean liftNow() throws IOException, MembershipException {
+        Supersession fence = supersession;
+        if (fence == null) {
+            return false;
+        }
+        if (!fence.takeover().isRecovery() || fence.notice().joinNow()) {
+            throw new MembershipException("only the fence of a forced recovery can be lifted, but " + notice());
+        }
+        dismiss(fence.notice().proof()); // After a crash between these steps, the node is still fenced.
+        TakeoverNotice.delete(directory);
+        supersession = null;
+        LOG.warn(
+                "an operator has lifted the fence of the recovery from node {}",
+                fence.takeover().recoveredNode());
+        startPolling();
+        return true;
+    }
+
+    private Supersession store(TakeoverNotice notice, Takeover takeover) throws IOException {
+        requireOpen();
         Supersession before = supersession;
         if (before != null && notice.token().isEmpty() && TakeoverNotice.existsIn(directory)) {
             return before;
@@ -493,7 +588,10 @@ public final class StaleStateGuard implements AutoCloseable {
                         : !takeover.by().equals(ofSurvivor.takeoverBy()));
     }
 
-    private void evaluate(Map<NodeId, MemberReport> reports, long askedNanos) {
+    private void evaluate(Map<NodeId, MemberReport> all, long askedNanos) {
+        // A member that a dismissed recovery still fences must not keep the others from serving.
+        Map<NodeId, MemberReport> reports = new HashMap<>(all);
+        reports.values().removeIf(report -> report.superseded() && isDismissed(report.proof()));
         List<LogStatus.Member> members = members();
         TakeoverEvidence evidence = TakeoverEvidence.of(placement, members.size() - 1, reports.values());
         if (evidence == TakeoverEvidence.UNKNOWN && !severalSites) {
@@ -511,7 +609,8 @@ public final class StaleStateGuard implements AutoCloseable {
         reports.values().stream()
                 .filter(MemberReport::superseded)
                 .findAny()
-                .ifPresent(report -> accept(new TakeoverNotice(report.proof(), "", List.of(), false).encode()));
+                .ifPresent(report -> accept(
+                        TakeoverNotice.withoutInvitation(report.proof(), false).encode()));
         boolean before = needsConfirmation;
         needsConfirmation = evidence == TakeoverEvidence.UNKNOWN
                 && reports.size() + 1 > members.size() / 2

@@ -12,14 +12,15 @@ import org.trestle.base.io.VersionedEncoding;
 
 /**
  * The message that tells a member of a superseded cluster about the takeover, and invites it to the new cluster. The
- * member stores it beside its log, and never uses that log again.
+ * member stores it beside its log, and does not use that log again unless an operator lifts the fence.
  *
  * @param proof the signed {@link Takeover}
  * @param token the invitation for this member; empty if another former member has passed the proof on
  * @param members the addresses through which the member can join
  * @param joinNow whether the member joins without waiting for an operator's command
+ * @param isForced whether an operator is ordering at this moment that a recovery fences even a cluster that continues
  */
-public record TakeoverNotice(byte[] proof, String token, List<NodeAddress> members, boolean joinNow) {
+public record TakeoverNotice(byte[] proof, String token, List<NodeAddress> members, boolean joinNow, boolean isForced) {
     /** The subject of the request. Its sender connects as a non-member. */
     public static final String SUBJECT = "takeover.notice";
 
@@ -28,6 +29,15 @@ public record TakeoverNotice(byte[] proof, String token, List<NodeAddress> membe
 
     public TakeoverNotice {
         members = List.copyOf(members);
+    }
+
+    /** Returns a notice that only fences, and invites nobody. */
+    public static TakeoverNotice withoutInvitation(byte[] proof, boolean isForced) {
+        return new TakeoverNotice(proof, "", List.of(), false, isForced);
+    }
+
+    static void delete(Path directory) throws IOException {
+        DurableFiles.delete(directory.resolve(FILE));
     }
 
     /** Returns whether the identity and log in this directory belong to a superseded cluster. */
@@ -52,6 +62,7 @@ public record TakeoverNotice(byte[] proof, String token, List<NodeAddress> membe
                 out.writeUTF(member.toString());
             }
             out.writeBoolean(joinNow);
+            out.writeBoolean(isForced);
         });
     }
 
@@ -63,7 +74,7 @@ public record TakeoverNotice(byte[] proof, String token, List<NodeAddress> membe
             for (int count = in.readUnsignedByte(); count > 0; count--) {
                 members.add(NodeAddress.parse(in.readUTF(), 1));
             }
-            return new TakeoverNotice(proof, token, members, in.readBoolean());
+            return new TakeoverNotice(proof, token, members, in.readBoolean(), in.available() > 0 && in.readBoolean());
         });
     }
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,6 +25,8 @@ import org.trestle.testing.Directories;
 /** A node that has lost its cluster keeps everything on its disk when it leaves, even right after a restart. */
 @Tag("slow")
 final class SurvivorIT {
+    private static final Set<String> OTHERS = Set.of("n1", "n2");
+
     @TempDir
     Path data;
 
@@ -75,6 +78,7 @@ final class SurvivorIT {
         restartThreeAlone(() -> {});
         LoopbackCluster.await(three.evacuate(true, progress -> {}));
         LoopbackCluster.await(three.initialize(progress -> {}));
+        assertEquals(List.of(), LoopbackCluster.await(three.siteRecovery().fence(OTHERS, false)));
         LoopbackCluster.put(three, "users", "dave");
         assertEquals(List.of(), MembershipMetadataTable.invitations(three.tables()));
 
@@ -101,19 +105,80 @@ final class SurvivorIT {
         assertTrue(two.isSuperseded() && Files.exists(data.resolve("n1/cluster.superseded/log")));
     }
 
-    @Test
-    void aNodeThatHasOnlyLeftFencesItsClusterOnceItBecomesOneItself() throws Exception {
+    /** Node three leaves by force. The others then return, and write. */
+    private void discardThree(AutoCloseable afterLeaving) throws Exception {
         restartThreeAlone(() -> {});
         LoopbackCluster.await(three.evacuate(true, progress -> {}));
+        afterLeaving.close();
+        startOneAndTwo();
+        LoopbackCluster.put(one, "users", "erin");
+    }
+
+    private void startOneAndTwo() throws Exception {
         one = nodes.open(nodes.settings(data.resolve("n1"), 1));
         two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        awaitServiceOfOneAndTwo();
+    }
+
+    private void awaitServiceOfOneAndTwo() throws Exception {
         nodes.until(() -> one.serving() && two.serving() ? "" : one.status().toString());
+    }
+
+    private void awaitEndOfNotices() throws Exception {
+        nodes.until(() -> three.formerMembers().stream().noneMatch(FormerMember::notified)
+                ? ""
+                : three.formerMembers().toString());
+    }
+
+    private static String refusal(ClusterNode node, boolean isForced) {
+        Exception refusal = LoopbackCluster.failure(
+                node.siteRecovery().fence(OTHERS, isForced).thenAccept(fenced -> {}));
+        assertNotNull(refusal);
+        return refusal.getMessage();
+    }
+
+    @Test
+    void onlyAForcedOrderFencesAServingClusterAndTheFenceCanBeLifted() throws Exception {
+        discardThree(() -> {});
+        LoopbackCluster.await(three.initialize(progress -> {}));
+        assertTrue(three.formerMembers().stream().noneMatch(FormerMember::notified));
+        assertTrue(refusal(three, false).contains("has a quorum and serves"));
         assertFalse(one.isSuperseded() || two.isSuperseded());
 
-        LoopbackCluster.await(three.initialize(progress -> {}));
-        nodes.until(() -> one.isSuperseded() && two.isSuperseded() && !one.serving() && !two.serving()
-                ? ""
-                : one.status().toString());
+        assertEquals(
+                List.of("n1", "n2"), LoopbackCluster.await(three.siteRecovery().fence(OTHERS, true)));
+        nodes.until(() -> !one.serving() && !two.serving() ? "" : one.status().toString());
+        assertTrue(String.valueOf(one.status().notice()).contains("xmpp cluster unfence"));
+
+        // Neither the other fenced member, nor a restart, nor the recovered node brings a lifted fence back.
+        assertTrue(LoopbackCluster.await(one.siteRecovery().unfence()));
+        LoopbackCluster.await(one.close());
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        awaitEndOfNotices();
+        assertTrue(LoopbackCluster.await(two.siteRecovery().unfence()));
+        awaitServiceOfOneAndTwo();
+        assertEquals("erin", LoopbackCluster.text(two, "users", "erin"));
+        LoopbackCluster.put(two, "users", "frank");
+    }
+
+    @Test
+    void anEarlierOrderDoesNotFenceAClusterThatHasContinuedEvenWhileItRestarts() throws Exception {
+        discardThree(() -> {
+            LoopbackCluster.await(three.siteRecovery().fence(OTHERS, true));
+            LoopbackCluster.await(three.close());
+        });
+        LoopbackCluster.await(one.close());
+        LoopbackCluster.await(two.close());
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        nodes.until(() -> three.serving() ? "" : three.status().toString());
+        assertTrue(three.formerMembers().stream().allMatch(FormerMember::notified));
+
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        awaitEndOfNotices();
+        assertTrue(refusal(three, false).contains("has continued since this node left it"));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        awaitServiceOfOneAndTwo();
+        assertEquals("erin", LoopbackCluster.text(one, "users", "erin"));
     }
 
     @Test
@@ -127,9 +192,8 @@ final class SurvivorIT {
         three = nodes.open(nodes.settings(data.resolve("n3"), 3));
         nodes.agree(one, two, three);
 
-        LoopbackCluster.await(copy.initialize(progress -> {}));
-        nodes.until(
-                () -> copy.formerMembers().isEmpty() ? "" : copy.formerMembers().toString());
+        assertTrue(refusal(copy, true).contains("is a copy of a machine that still serves"));
+        assertEquals(List.of(), copy.formerMembers());
         assertFalse(one.isSuperseded() || two.isSuperseded() || three.isSuperseded());
     }
 

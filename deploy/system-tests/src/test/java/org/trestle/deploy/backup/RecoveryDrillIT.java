@@ -300,9 +300,11 @@ final class RecoveryDrillIT {
         assertContains("node" + node + ": complete", follow(RECOVER, node, "xmpp store status", " || true"));
         follow(RECOVER, node, "trestle backup snapshot before-recovery", PASSPHRASE);
         assertContains(content, machines.run(node, "trestle backup check before-recovery.bak" + PASSPHRASE));
-        for (String command : List.of("xmpp cluster disable --force", "xmpp cluster initialize", "xmpp enable")) {
-            follow(RECOVER, node, command, "");
-        }
+        follow(RECOVER, node, "xmpp cluster disable --force", "");
+        follow(RECOVER, node, "xmpp cluster initialize", "");
+        String preview = follow(RECOVER, node, "xmpp cluster fence", " 2>&1 || true");
+        follow(RECOVER, node, "xmpp cluster fence", find("names: xmpp cluster fence((?: node\\d)+)", preview));
+        follow(RECOVER, node, "xmpp enable", "");
         assertContains("State: LEADER", follow(RECOVER, node, STATUS, ""));
         follow(RECOVER, node, "xmpp store verify", "");
         data.verify(node);

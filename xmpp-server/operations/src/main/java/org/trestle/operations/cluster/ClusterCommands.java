@@ -21,6 +21,7 @@ import org.trestle.cluster.api.LogEnd;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.SiteRecovery;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.operations.floating.FloatingAddressHealth.AddressStatus;
 import org.trestle.runtime.console.Await;
@@ -264,10 +265,23 @@ public final class ClusterCommands implements Subsystem {
         }
         int before = status.clustered() ? status.peers().size() : 1;
         Await.membership(membership.initialize(request::progress));
+        warnOfUnfencedMembers(request);
         return Confirmation.of((before > 1
                         ? "this node is in a cluster of " + before
                         : "this node is the first member of a new cluster")
                 + "; \"xmpp cluster invite\" prints the command for the next node");
+    }
+
+    private void warnOfUnfencedMembers(ConsoleRequest request) {
+        List<String> names = cluster.formerMembers().stream()
+                .filter(member -> member.givenUp() && !member.notified())
+                .map(SiteRecovery.FormerMember::name)
+                .toList();
+        if (!names.isEmpty()) {
+            request.progress(
+                    "WARNING: the former members " + String.join(", ", names) + " are not fenced, and may serve as a "
+                            + "separate cluster. If they are permanently lost, continue with \"xmpp cluster fence\"");
+        }
     }
 
     private InviteResult invite(ConsoleRequest request) throws ConsoleException {
@@ -278,6 +292,7 @@ public final class ClusterCommands implements Subsystem {
         if (!status.clustered() && status.role() == NodeRole.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }
+        warnOfUnfencedMembers(request);
         Membership.Invitation invitation = Await.appliedEverywhere(cluster, membership.invite(validity));
         String caller = request.caller();
         if (creators != null && caller != null) {

@@ -55,8 +55,8 @@ public record ClusterReport(
     /** Tells the operator how to recover the cluster when this is the only surviving node. */
     static final String RECOVERY_ADVICE =
             "If the other nodes and their disks are permanently lost, recover from this node's "
-                    + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\" and \"xmpp "
-                    + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
+                    + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\", \"xmpp cluster fence\" "
+                    + "and \"xmpp enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
                     + "node may come back: the result would be two separate clusters.";
 
     private static final String RELOCATION_ADVICE =

@@ -37,10 +37,7 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
         }
         List<FormerMember> former = recovery.formerMembers();
         if (!former.isEmpty()) {
-            return List.of(
-                    former.stream().allMatch(FormerMember::givenUp)
-                            ? givenUp(former, status.clustered())
-                            : notRejoined(former));
+            return List.of(former.stream().allMatch(FormerMember::givenUp) ? givenUp(former) : notRejoined(former));
         }
         if (!cluster.serving() || status.voters() == 1) {
             return List.of();
@@ -88,7 +85,8 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
                 remedy + ACCEPT);
     }
 
-    private static Alarm givenUp(List<FormerMember> former, boolean isRecovered) {
+    private static Alarm givenUp(List<FormerMember> former) {
+        boolean isRecovered = former.stream().allMatch(FormerMember::notified);
         String states = former.stream()
                 .map(member -> member.name()
                         + (!isRecovered ? "" : member.fenced() ? " (has returned, and is fenced)" : " (not reached)"))
@@ -107,8 +105,8 @@ public record SiteAlarms(SiteAnalyzer analyzer, SiteRecovery recovery) implement
                         "connectFailure",
                         "this node has left its cluster without a quorum, and these members may serve without it: "
                                 + states,
-                        "if they are lost, run \"xmpp cluster initialize\", which fences them when they return; to leave "
-                                + "their cluster working, join it again or run \"site forget <name>\"");
+                        "if they are lost, \"xmpp cluster fence\" shows how to keep them from serving; to leave their cluster "
+                                + "working, join it again or run \"site forget <name>\"");
     }
 
     private static Alarm notRejoined(List<FormerMember> former) {

@@ -33,7 +33,7 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.ClusterWideSetting;
 import org.trestle.xmpp.policy.DrainingSites;
 
-/** The {@code site} commands, except those that drain a site, and the doctor's checks of the sites. */
+/** The {@code site} commands, except those that drain a site, the {@link FenceCommands}, and the doctor's checks of the sites. */
 public final class SiteCommands implements Subsystem {
     /** Tells the operator how to continue when only this site is left. */
     public static final String TAKEOVER_ADVICE =
@@ -102,7 +102,17 @@ public final class SiteCommands implements Subsystem {
                         "site forget",
                         "<name>",
                         "after a takeover or a forced recovery, stops waiting for a node or site that is permanently lost",
-                        SiteCommands::forget));
+                        SiteCommands::forget),
+                CommandDefinition.change(
+                        "xmpp cluster fence",
+                        "[<node>…] [--force]",
+                        "after a forced recovery, stops the named former members from serving; --force: even if their cluster has continued",
+                        (commands, request) -> new FenceCommands(commands.recovery).fence(request)),
+                CommandDefinition.change(
+                        "xmpp cluster unfence",
+                        "",
+                        "lets this node serve with its own data again after a mistaken fence",
+                        (commands, request) -> new FenceCommands(commands.recovery).unfence()));
     }
 
     public static List<SettingsSection<?>> settings() {
@@ -212,7 +222,12 @@ public final class SiteCommands implements Subsystem {
     }
 
     private Confirmation forget(ConsoleRequest request) throws ConsoleException {
+        List<SiteRecovery.FormerMember> before = recovery.formerMembers();
         List<String> names = Await.appliedEverywhere(cluster, recovery.forget(request.argument(0)));
+        if (before.stream().anyMatch(member -> names.contains(member.name()) && !member.notified())) {
+            return Confirmation.of("this node has forgotten " + String.join(", ", names)
+                    + ", and can no longer fence them; their cluster is not affected");
+        }
         return Confirmation.of("the cluster no longer notifies or invites " + String.join(", ", names)
                 + "; move their data aside with \"trestle data set-aside\" before you start them again");
     }

@@ -110,6 +110,9 @@ record SiteReport(
         if (!status.clustered()) {
             return "not fenced, because this node is in no cluster";
         }
+        if (!member.notified()) {
+            return "not fenced, and may serve with its own data; see \"xmpp cluster fence\"";
+        }
         return member.fenced()
                 ? "fenced"
                 : "not reached, so it does not know of the " + (member.givenUp() ? "recovery" : "takeover");

@@ -78,6 +78,7 @@ public record StateReadGuard(Cluster cluster) {
             "xmpp cluster remove",
             "xmpp cluster status",
             "xmpp cluster trust",
+            "xmpp cluster unfence",
             "xmpp disable",
             "xmpp doctor",
             "xmpp drain",

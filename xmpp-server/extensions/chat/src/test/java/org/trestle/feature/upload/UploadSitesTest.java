@@ -138,7 +138,7 @@ final class UploadSitesTest {
     @Test
     void aFileOfAFormerMemberIsLostOnlyWhenThatMemberIsGivenUp() throws Exception {
         cluster.members.former = List.of(new SiteRecovery.FormerMember(
-                "east-1", new NodeAddress("127.0.0.1", 1), new Placement("east", false), false, false));
+                "east-1", new NodeAddress("127.0.0.1", 1), new Placement("east", false), false, false, true));
         cluster.node(0).upload("a", null, CONTENT);
         UploadService service = cluster.node(0).service;
         UploadRecord upload = service.store.all().findFirst().orElseThrow();
