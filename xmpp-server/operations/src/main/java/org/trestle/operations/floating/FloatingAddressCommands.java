@@ -48,6 +48,10 @@ final class FloatingAddressCommands {
                     ErrorCategory.MISSING,
                     "the cluster has no floating address " + address + "; \"xmpp cluster status\" lists them");
         }
+        cluster.status().servers().stream()
+                .filter(peer -> !addresses.hosts().containsKey(peer.id()))
+                .forEach(peer -> request.progress("WARNING: " + peer.name() + " did not answer; if it still has "
+                        + address + ", the cluster will record the address again"));
         Await.appliedEverywhere(cluster, new FloatingAddressStore(cluster.tables()).remove(address));
         return Confirmation.of(
                 "the cluster has forgotten " + address,

@@ -2,13 +2,13 @@ package org.trestle.operations.floating;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.ports.FloatingAddressStore;
@@ -43,16 +43,15 @@ public final class FloatingAddressQuery {
         return !local.get().floating().isEmpty() || !store.all().isEmpty();
     }
 
-    /** Never fails. The result omits the nodes that do not answer. */
+    /** Never fails. A node that does not answer is missing from {@link FloatingAddresses#hosts}. */
     public CompletionStage<FloatingAddresses> query() {
-        Map<NodeId, HostReport> hosts = new ConcurrentHashMap<>();
-        return CompletableFuture.allOf(cluster.status().servers().stream()
-                        .filter(Peer::up)
-                        .map(peer -> ask(peer.id())
-                                .thenAccept(report -> hosts.put(peer.id(), report))
-                                .toCompletableFuture())
-                        .toArray(CompletableFuture<?>[]::new))
-                .handle((all, unanswered) -> new FloatingAddresses(hosts, store.all()));
+        return MemberQuery.servers(cluster.members())
+                .withoutWaitingForDownMembers()
+                .ask(this::ask)
+                .thenApply(replies -> new FloatingAddresses(
+                        replies.answers(missing -> {}).stream()
+                                .collect(Collectors.toMap(MemberReplies.Answer::id, MemberReplies.Answer::value)),
+                        store.all()));
     }
 
     private CompletionStage<HostReport> ask(NodeId node) {

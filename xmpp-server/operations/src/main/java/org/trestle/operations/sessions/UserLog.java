@@ -6,13 +6,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +20,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.BoundedExecutors;
@@ -31,9 +29,8 @@ import org.trestle.base.budget.RateLimit;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberQuery;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.stream.UserEventListener;
 
@@ -237,29 +234,23 @@ public final class UserLog implements UserEventListener, AutoCloseable {
         byte[] request = StringRowJsonCodec.encode(subjects.stream()
                 .map(subject -> List.of(subject, since.toString(), until.toString()))
                 .toList());
-        List<ClusterStatus.Peer> members = cluster.status().servers();
-        Set<String> unresponsive = new ConcurrentSkipListSet<>();
-        CompletionStage<Stream<Event>> all = CompletableFuture.completedFuture(Stream.empty());
-        for (ClusterStatus.Peer member : members) {
-            String node = ClusterQuery.name(member, members);
-            // A node has no connection for bulk transfers to itself.
-            CompletionStage<byte[]> answer = member.id().equals(cluster.self())
-                    ? answer(request)
-                    : cluster.rpc().callBulk(member.id(), SUBJECT, request);
-            CompletionStage<Stream<Event>> ofNode = answer.thenApply(reply -> StringRowJsonCodec.decode(reply).stream()
-                            .map(row -> new Event(Instant.parse(row.get(0)), node, row.get(1), row.get(2))))
-                    .exceptionally(failed -> {
-                        unresponsive.add(node);
-                        return Stream.empty();
-                    });
-            all = all.thenCombine(ofNode, Stream::concat);
-        }
-        return all.thenApply(events -> {
-            List<Event> found =
-                    events.sorted(Comparator.comparing(Event::at).reversed()).toList();
-            return new ClusterQueryResult<>(
-                    found.size(), found.stream().limit(MAX_RESULTS).toList(), List.copyOf(unresponsive));
-        });
+        return MemberQuery.servers(cluster.members())
+                // A node has no connection for bulk transfers to itself.
+                .ask(node -> (node.equals(cluster.self())
+                                ? answer(request)
+                                : cluster.rpc().callBulk(node, SUBJECT, request))
+                        .thenApply(StringRowJsonCodec::decode))
+                .thenApply(replies -> {
+                    List<String> unresponsive = new ArrayList<>();
+                    List<Event> found = replies.answers(missing -> unresponsive.add(missing.name())).stream()
+                            .flatMap(node -> node.value().stream()
+                                    .map(row ->
+                                            new Event(Instant.parse(row.get(0)), node.name(), row.get(1), row.get(2))))
+                            .sorted(Comparator.comparing(Event::at).reversed())
+                            .toList();
+                    return new ClusterQueryResult<>(
+                            found.size(), found.stream().limit(MAX_RESULTS).toList(), List.copyOf(unresponsive));
+                });
     }
 
     /** Writes the queued events. It blocks for a short time at most. */

@@ -26,6 +26,7 @@ import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
@@ -74,6 +75,7 @@ final class FloatingAddressMonitorTest {
                         case "serving" -> up;
                         case "level" -> level;
                         case "rpc" -> this;
+                        case "members" -> new MemberView(id, peers());
                         case "status" ->
                             TestStatus.of(id, true, NodeRole.FOLLOWER, 1, null, null, null, 1, peers(), null, null);
                         default -> throw new UnsupportedOperationException(method.getName());
