@@ -66,6 +66,10 @@ try {
   await inspect(page, "console");
   assert.equal(await page.evaluate(() => fetch("/api/sso/passwords").then(({ status }) => status)), 401);
   await page.getByRole("link", { name: "Use single sign-on" }).click();
+  await page.waitForURL((url) => url.origin !== origin);
+  await page.locator("#username").fill("alice");
+  await page.locator("#password").fill(process.env.PASSWORD);
+  await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Continue" }).first().click();
   await page.getByText("alice@").first().waitFor();
   passed("signed out");

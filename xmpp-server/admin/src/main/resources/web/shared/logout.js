@@ -5,6 +5,9 @@ import {account} from '../guest/storage.js';
 const KEY_COOKIE = '__Host-trestle-browser';
 /** This is longer than any session. */
 const KEY_LIFETIME_SECONDS = 7 * 86_400;
+/** Makes the next single sign-on ask the provider for a new login. */
+const LOGGED_OUT_COOKIE = '__Host-trestle-logged-out';
+const LOGGED_OUT_LIFETIME_SECONDS = 400 * 86_400;
 const TIMEOUT_MILLIS = 15_000;
 const CHANNEL = 'trestle.logout';
 
@@ -26,6 +29,7 @@ export const prepareLogin = () => setKey(document.cookie.match(`(?:^|; )${KEY_CO
  */
 export async function logOut(path) {
   setKey();
+  document.cookie = `${LOGGED_OUT_COOKIE}=1; Path=/; Max-Age=${LOGGED_OUT_LIFETIME_SECONDS}; Secure; SameSite=Lax`;
   const stored = account.get(), channel = new BroadcastChannel(CHANNEL);
   account.set(null);
   channel.postMessage(tab);

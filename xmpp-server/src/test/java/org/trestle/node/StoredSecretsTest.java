@@ -21,7 +21,7 @@ final class StoredSecretsTest {
             of-account.avatar of-account.blocking of-account.correspondents of-account.group-bookmarks
             of-account.groups of-account.guest-admission of-account.guest-bridge of-account.last-seen
             of-account.ldap-entry of-account.ldap-profile of-account.newest-space of-account.offline
-            of-account.offline-overflow of-account.offline-taker of-account.oidc-link of-account.pubsub-members of-account.pubsub-remote
+            of-account.offline-overflow of-account.offline-taker of-account.oidc-link of-account.oidc-logout of-account.pubsub-members of-account.pubsub-remote
             of-account.reserved-addresses of-account.restoring of-account.revocations of-account.rosters
             of-account.shared-contacts of-account.spam-reports of-account.standing of-room.av-moderation
             of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files of-room.groups

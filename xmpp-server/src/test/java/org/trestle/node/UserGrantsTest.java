@@ -48,7 +48,7 @@ final class UserGrantsTest {
             federation federation-links group-names groups guest-policy jitsi jitsi-file-keys jitsi-switches
             jitsi-tokens join-page-images ldap-sources of-account.archive-preferences of-account.avatar
             of-account.blocking of-account.correspondents of-account.last-seen of-account.ldap-profile
-            of-account.newest-space of-account.offline of-account.offline-overflow of-account.offline-taker of-account.pubsub-remote
+            of-account.newest-space of-account.offline of-account.offline-overflow of-account.offline-taker of-account.oidc-logout of-account.pubsub-remote
             of-account.replaced-passwords of-account.reserved-addresses of-account.restoring of-account.revocations of-account.spam-reports
             of-account.group-bookmarks call-event-spaces call-events call-totals call-webhook
             of-room.av-moderation of-room.ban-reasons of-room.begun of-room.breakout of-room.creator of-room.files

@@ -115,8 +115,12 @@ public final class Glewlwyd implements AutoCloseable {
     /** Adds a person who has already consented to the client's scopes. */
     public void addUser(String name, String group) throws Exception {
         call("admin", "POST", "user/", user(name, group));
-        call(name, "POST", "auth/", "{\"username\":\"" + name + "\",\"password\":\"" + PASSWORD + "\"}");
+        logIn(name);
         call(name, "PUT", "auth/grant/" + CLIENT, "{\"scope\":\"openid offline_access\"}");
+    }
+
+    void logIn(String name) throws Exception {
+        call(name, "POST", "auth/", "{\"username\":\"" + name + "\",\"password\":\"" + PASSWORD + "\"}");
     }
 
     void setGroup(String name, String group) throws Exception {

@@ -67,8 +67,8 @@ final class Keycloak implements AutoCloseable {
         });
         admin("POST", "", """
                 {"realm":"staff", "enabled":true, "roles":{"realm":[{"name":"chat"}, {"name":"chat-admins"}]},
-                  "clients":[{"clientId":"%s", "secret":"%s", "redirectUris":["%s"]}]}
-                """.formatted(CLIENT, SECRET, redirectUri));
+                  "clients":[{"clientId":"%s", "secret":"%s", "redirectUris":["%s"]}, {"clientId":"wiki", "redirectUris":["%s"]}]}
+                """.formatted(CLIENT, SECRET, redirectUri, issuer()));
         for (String name : people) {
             admin("POST", "/staff/users", """
                     {"username":"%1$s", "enabled":true, "email":"%1$s@corp.example", "firstName":"%1$s", "lastName":"Test",
@@ -104,7 +104,21 @@ final class Keycloak implements AutoCloseable {
     /** Opens a URL that leads to the login form in a new browser of this person, and returns the last page followed by its URL. */
     String signIn(String name, String url) throws Exception {
         Files.deleteIfExists(directory.resolve(name + ".cookies"));
-        String page = curl(name, url, "-L");
+        return submitLogin(name, curl(name, url, "-L"));
+    }
+
+    /**
+     * Starts a session at the provider in a new browser, through another application. A login for offline access alone leaves
+     * none.
+     */
+    void startSession(String name) throws Exception {
+        signIn(
+                name,
+                issuer() + "/protocol/openid-connect/auth?response_type=code&client_id=wiki&redirect_uri=" + issuer());
+    }
+
+    /** Fills in the login form of this page, and returns the last page followed by its URL. */
+    String submitLogin(String name, String page) throws Exception {
         Matcher form = Pattern.compile("action=\"([^\"]+)\"").matcher(page);
         assertTrue(form.find(), page);
         return curl(

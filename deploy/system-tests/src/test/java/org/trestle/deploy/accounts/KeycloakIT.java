@@ -1,10 +1,13 @@
 package org.trestle.deploy.accounts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ import org.trestle.deploy.support.client.TestClient;
 @Tag("system")
 final class KeycloakIT {
     private static final List<String> PEOPLE = List.of("alice", "bob", "carol");
+    private static final String PASSWORD_FIELD = "type=\"password\"";
 
     @Test
     void peopleSignInSurviveAFaultOfTheProviderAndLoseAccessWhenTheyLeave(@TempDir Path directory) throws Exception {
@@ -85,6 +89,8 @@ final class KeycloakIT {
             }
             assertEquals("admin", Keycloak.field(keycloak.curl("alice", origin + "/api/login"), "role"));
 
+            aLogoutRequiresANewLogin(keycloak, origin, directory.resolve("alice.cookies"));
+
             keycloak.setHmacKeyEnabled(false);
             assertContains(
                     assertThrows(AssertionError.class, () -> node.command("xmpp", "oidc", "sync"))
@@ -103,6 +109,41 @@ final class KeycloakIT {
                         SASLErrorException.class, () -> TestClient.login(node, name, passwords.get(name), "after"));
             }
         }
+    }
+
+    private static void aLogoutRequiresANewLogin(Keycloak keycloak, String origin, Path cookies) throws Exception {
+        String start = origin + "/sso/start";
+        String devices = origin + "/devices";
+        keycloak.startSession("alice");
+        assertTrue(open(keycloak, start).endsWith(devices), "without a logout, the provider's session suffices");
+        // Tokens state their times in whole seconds, so the first login must be recognizably older than the logout.
+        Instant distinct = Instant.now().plusSeconds(3);
+        Await.untilTrue(
+                Await.TIMEOUT, () -> "the clock advances", () -> Instant.now().isAfter(distinct));
+        keycloak.curl("alice", origin + "/api/logout", "-H", "X-Trestle: 1", "-X", "POST");
+        assertContains(open(keycloak, start), PASSWORD_FIELD);
+
+        String request = keycloak.curl("alice", start, "-w", "%{redirect_url}");
+        assertContains(open(keycloak, request.replace("prompt=login", "x=y")), "problem=login");
+
+        // Another host name of the cluster does not get the cookie that marks the logout.
+        Files.write(
+                cookies,
+                Files.readAllLines(cookies).stream()
+                        .filter(line -> !line.contains("trestle"))
+                        .toList());
+        String form = open(keycloak, start);
+        assertContains(form, PASSWORD_FIELD);
+        assertFalse(keycloak.curl("alice", origin + "/api/sso/session").contains("alice"));
+
+        assertTrue(keycloak.submitLogin("alice", form).endsWith(devices));
+        assertEquals("admin", Keycloak.field(keycloak.curl("alice", origin + "/api/login"), "role"));
+        assertTrue(open(keycloak, start).endsWith(devices), "one new login is enough");
+    }
+
+    /** Returns the page at which Alice's browser arrives, followed by its URL. */
+    private static String open(Keycloak keycloak, String url) throws Exception {
+        return keycloak.curl("alice", url, "-L", "-w", "%{url_effective}");
     }
 
     private static void assertContains(String text, String part) {

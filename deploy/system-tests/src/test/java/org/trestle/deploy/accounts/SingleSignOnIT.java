@@ -192,7 +192,16 @@ final class SingleSignOnIT {
 
     /** Starts on the first node, and returns to the second under the same name, as behind a load balancer. Returns the last URL. */
     private String signIn(String name) throws Exception {
-        String callback = provider.follow(name, provider.follow(name, origin(first) + "/sso/start") + "&g_continue");
+        String next = visitProvider(name, provider.follow(name, origin(first) + "/sso/start"));
+        if (next.startsWith(provider.issuer())) { // The person has logged out in another browser.
+            provider.logIn(name);
+            return visitProvider(name, next);
+        }
+        return next;
+    }
+
+    private String visitProvider(String name, String request) throws Exception {
+        String callback = provider.follow(name, request + "&g_continue");
         assertContains(callback, origin(first) + "/sso/callback?");
         return provider.follow(name, callback, "--connect-to", "::" + second.address() + ":" + second.sharedPort());
     }

@@ -22,7 +22,8 @@ public final class BrowserKey {
         return key == null ? "" : Digests.sha256Hex(key);
     }
 
-    static @Nullable String cookie(HttpRequest request, String name) {
+    /** Returns the value of any cookie of the request, or null. */
+    public static @Nullable String cookie(HttpRequest request, String name) {
         return request.headers().getAll(HttpHeaderNames.COOKIE).stream()
                 .flatMap(line -> ServerCookieDecoder.STRICT.decodeAll(line).stream())
                 .filter(cookie -> cookie.name().equals(name))

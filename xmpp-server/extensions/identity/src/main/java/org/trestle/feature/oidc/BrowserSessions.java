@@ -53,9 +53,16 @@ final class BrowserSessions implements SingleSignOn {
     private final IdentityLinkStore links;
     private final OidcSettingsStore settings;
     private final GrantStore grants;
+    private final LogoutStore logouts;
     private final EncryptedCookie cookie;
 
-    BrowserSessions(Tables tables, ReplicatedAccountStore accounts, GrantStore grants, ClusterKey clusterKey) {
+    BrowserSessions(
+            Tables tables,
+            ReplicatedAccountStore accounts,
+            GrantStore grants,
+            LogoutStore logouts,
+            ClusterKey clusterKey) {
+        this.logouts = logouts;
         this.accounts = accounts;
         this.links = new IdentityLinkStore(tables);
         this.settings = new OidcSettingsStore(tables);
@@ -69,7 +76,7 @@ final class BrowserSessions implements SingleSignOn {
         return accounts.devicePasswordStore()
                 .issue(jid, "Browser", grants.now().plus(PASSWORD_LIFETIME))
                 .thenApply(issued -> cookie.set(
-                        response,
+                        LogoutStore.unmark(response),
                         List.of(
                                 jid,
                                 new LoginCredential(
@@ -101,9 +108,16 @@ final class BrowserSessions implements SingleSignOn {
         Session session = isLoggedOut(values, request) ? find(values) : null;
         return session == null
                 ? CompletableFuture.completedFuture(null)
-                : accounts.devicePasswordStore()
-                        .revoke(session.jid(), session.passwordId())
-                        .exceptionally(uncommitted -> 0);
+                : revoke(session.jid(), session.passwordId()).exceptionally(uncommitted -> 0);
+    }
+
+    /** Revokes a device password, and completes with the number of those found. That of a browser counts as a logout. */
+    CompletionStage<Integer> revoke(String jid, String passwordId) {
+        boolean isBrowser = accounts.devicePasswordStore().list(jid).stream()
+                .anyMatch(password -> password.id().equals(passwordId) && password.expiry() != null);
+        // The session must end even if its logout cannot be recorded.
+        CompletionStage<?> recorded = isBrowser ? logouts.record(jid) : CompletableFuture.completedFuture(null);
+        return accounts.devicePasswordStore().revoke(jid, passwordId).thenCombine(recorded, (count, done) -> count);
     }
 
     private @Nullable Session find(List<String> values) {
@@ -140,19 +154,22 @@ final class BrowserSessions implements SingleSignOn {
         // The page has replaced the browser's key already.
         Session session = find(cookie.read(request));
         if (session == null) {
-            return HttpRoute.now(response);
+            return HttpRoute.now(
+                    settings.get() == null || CsrfGuard.isCrossSite(request, true)
+                            ? response
+                            : LogoutStore.mark(response));
         }
         if (CsrfGuard.isCrossSite(request, true)) {
             return HttpRoute.now(JsonResponses.error(HttpResponseStatus.FORBIDDEN, CsrfGuard.REFUSAL));
         }
-        return accounts.devicePasswordStore()
-                .revoke(session.jid(), session.passwordId())
+        return revoke(session.jid(), session.passwordId())
                 .handle(
                         (revoked, failure) -> cookie.clear(
                                 failure == null
                                         ? response
                                         : JsonResponses.error(
                                                 HttpResponseStatus.SERVICE_UNAVAILABLE,
-                                                "this browser is signed out, but the cluster could not record that; revoke its session on the page /devices later")));
+                                                "this browser is signed out, but the cluster could not record that; revoke its session on the page /devices later")))
+                .thenApply(LogoutStore::mark);
     }
 }

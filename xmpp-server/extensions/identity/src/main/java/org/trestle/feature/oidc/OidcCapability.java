@@ -31,6 +31,7 @@ public final class OidcCapability {
             .settings(OidcSections::all)
             .table(OidcSettingsStore.TABLE, CONFIGURATION)
             .table(GrantStore.TABLE, DURABLE_STATE)
+            .table(LogoutStore.TABLE, DURABLE_STATE)
             .table("of-account.oidc-link", CONFIGURATION)
             .liveTable(
                     ".oidc-link-guard",
@@ -116,12 +117,14 @@ public final class OidcCapability {
 
     private static void install(NodeContext node, Parts parts) {
         Tables tables = node.cluster().tables();
-        BrowserSessions sessions = new BrowserSessions(tables, parts.accounts, parts.grants, parts.clusterKey);
+        LogoutStore logouts = new LogoutStore(tables, node.timers()::now, node.cluster()::level);
+        BrowserSessions sessions = new BrowserSessions(tables, parts.accounts, parts.grants, logouts, parts.clusterKey);
 
         NodeHooks hooks = node.hooks();
         hooks.addRoute(new SignInRoute(
                 parts.providers,
-                new SignInHandler(tables, parts.accounts, parts.grants, InvitationCapability.reservedNames(node)),
+                new SignInHandler(
+                        tables, parts.accounts, parts.grants, logouts, InvitationCapability.reservedNames(node)),
                 sessions,
                 parts.clusterKey,
                 parts.journal,

@@ -65,7 +65,7 @@ final class OidcCommands implements Subsystem {
         return List.of(
                 CommandDefinition.transaction(
                         "xmpp oidc set",
-                        "[--issuer URL] [--client-id ID] [--secret-file FILE] [--ca-file FILE] [--domain DOMAIN] [--scopes SCOPES] [--parameters QUERY] [--username-claim NAME] [--mail-domains DOMAINS] [--roles-claim NAME] [--user-role ROLE] [--audit-role ROLE] [--admin-role ROLE] [--max-days COUNT] [--force]",
+                        "[--issuer URL] [--client-id ID] [--secret-file FILE] [--ca-file FILE] [--domain DOMAIN] [--scopes SCOPES] [--parameters QUERY] [--username-claim NAME] [--mail-domains DOMAINS] [--roles-claim NAME] [--user-role ROLE] [--audit-role ROLE] [--admin-role ROLE] [--max-days COUNT] [--new-login SWITCH] [--force]",
                         "lets people sign in at an OpenID Connect provider, or changes these settings; none clears a setting",
                         OidcCommands::set),
                 CommandDefinition.change(
@@ -207,6 +207,11 @@ final class OidcCommands implements Subsystem {
         ReadBarrier.require(cluster);
         OidcSettings former = store.get();
         OidcSettings settings = merge(former == null ? Map.of() : former.values(), request);
+        if (settings.values().containsKey(OidcOption.NEW_LOGIN) && cluster.level() < Cluster.LEVEL_AGREED_CALLS) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "a member runs an earlier release, which cannot read --new-login; upgrade all nodes. Nothing was changed");
+        }
         List<String> lines = new ArrayList<>(List.of("people sign in at " + settings.issuer()));
         if (request.has(FORCE)) {
             lines.add("the provider was not checked");

@@ -17,7 +17,8 @@ enum OidcOption {
     ADMIN_ROLE,
     MAX_DAYS,
     MAIL_DOMAINS,
-    PARAMETERS;
+    PARAMETERS,
+    NEW_LOGIN;
 
     /** Returns the option of {@code xmpp oidc set}. */
     String flag() {

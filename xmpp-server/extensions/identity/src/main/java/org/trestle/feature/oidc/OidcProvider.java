@@ -1,5 +1,6 @@
 package org.trestle.feature.oidc;
 
+import com.google.common.primitives.Longs;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -41,6 +42,8 @@ import com.nimbusds.openid.connect.sdk.op.OIDCProviderMetadata;
 import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
 import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
 import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +63,9 @@ final class OidcProvider {
     private static final String OFFLINE_ACCESS = "offline_access";
     private static final String ACCESS_TYPE = "access_type";
     private static final int MAX_REFRESH_TOKEN_CHARS = 8192;
+
+    /** A provider repeats its login form for ever if {@code max_age} passes before the person has got through its other pages. */
+    private static final Duration MIN_MAX_AGE = Duration.ofMinutes(15);
 
     /** The errors that blame a code or a refresh token. Glewlwyd sends the second. */
     private static final Set<String> GRANT_ERRORS = Set.of("invalid_grant", "invalid_code");
@@ -85,19 +91,35 @@ final class OidcProvider {
     /**
      * The secrets of one sign-in, which the browser keeps while it visits the provider.
      *
-     * @param consent whether this is a second visit, which asks for consent because the first has yielded no refresh token
+     * @param consent whether this visit asks for consent, because an earlier one has yielded no refresh token
      * @param trial whether the result is only shown
+     * @param loginAfter the time after which the person must have logged in at the provider, or null if any session suffices
      */
     record PendingSignIn(
-            String state, String nonce, String verifier, String redirectUri, boolean consent, boolean trial) {
-        static PendingSignIn create(String redirectUri, boolean consent, boolean trial) {
+            String state,
+            String nonce,
+            String verifier,
+            String redirectUri,
+            boolean consent,
+            boolean trial,
+            @Nullable Instant loginAfter) {
+        static PendingSignIn create(String redirectUri, boolean consent, boolean trial, @Nullable Instant loginAfter) {
             return new PendingSignIn(
                     new State().getValue(),
                     new Nonce().getValue(),
                     new CodeVerifier().getValue(),
                     redirectUri,
                     consent,
-                    trial);
+                    trial,
+                    loginAfter);
+        }
+
+        PendingSignIn againForConsent() {
+            return create(redirectUri, true, trial, loginAfter);
+        }
+
+        PendingSignIn againForLoginAfter(Instant logout) {
+            return create(redirectUri, false, trial, logout);
         }
     }
 
@@ -190,15 +212,34 @@ final class OidcProvider {
     }
 
     /** Returns the URL at which a person signs in. */
-    String authorizationUrl(PendingSignIn pending) {
+    String authorizationUrl(PendingSignIn pending, Instant now) {
         AuthenticationRequest.Builder request = new AuthenticationRequest.Builder(
                         ResponseType.CODE, scope(), client, URI.create(pending.redirectUri()))
                 .endpointURI(metadata.getAuthorizationEndpointURI())
                 .state(new State(pending.state()))
                 .nonce(new Nonce(pending.nonce()))
                 .codeChallenge(new CodeVerifier(pending.verifier()), CodeChallengeMethod.S256);
-        parameters(pending).forEach(request::customParameter);
+        Map<String, String> parameters = parameters(pending);
+        Instant loginAfter = pending.loginAfter();
+        if (loginAfter != null) {
+            askForLogin(parameters, Duration.between(loginAfter, now), pending.consent());
+        }
+        parameters.forEach(request::customParameter);
         return request.build().toURI().toASCIIString();
+    }
+
+    /**
+     * {@code max_age} lets the provider accept a session that has begun since the logout, and obliges it to send {@code auth_time}
+     * (OpenID Connect Core section 3.1.2.1). The visit for consent follows the new login, and must not repeat it.
+     */
+    private static void askForLogin(Map<String, String> parameters, Duration sinceLogout, boolean consent) {
+        long seconds = Math.max(sinceLogout.toSeconds(), MIN_MAX_AGE.toSeconds());
+        Long chosen = Longs.tryParse(parameters.getOrDefault("max_age", ""));
+        parameters.put("max_age", Long.toString(chosen == null ? seconds : Math.min(chosen, seconds)));
+        if (!consent && sinceLogout.compareTo(MIN_MAX_AGE) < 0) {
+            // Entra ID accepts only one value, so this replaces the operator's.
+            parameters.put("prompt", "login");
+        }
     }
 
     /**
@@ -292,7 +333,7 @@ final class OidcProvider {
 
     private boolean blamesInventedCode(String redirectUri) throws SignInFailure {
         return GRANT_ERRORS.contains(errorCode(requestTokens(
-                codeGrant(new AuthorizationCode().getValue(), PendingSignIn.create(redirectUri, false, false)))));
+                codeGrant(new AuthorizationCode().getValue(), PendingSignIn.create(redirectUri, false, false, null)))));
     }
 
     /**

@@ -57,6 +57,9 @@ record OidcSettings(Map<OidcOption, String> values) {
         if (!values.getOrDefault(OidcOption.MAX_DAYS, "1").matches("[1-9][0-9]{0,2}")) {
             throw new IllegalArgumentException("--max-days must be a number from 1 to 999");
         }
+        if (!values.getOrDefault(OidcOption.NEW_LOGIN, "on").matches("on|off")) {
+            throw new IllegalArgumentException("--new-login must be on or off");
+        }
         mailDomains(values);
         parameters(values);
     }
@@ -149,6 +152,11 @@ record OidcSettings(Map<OidcOption, String> values) {
 
     String rolesClaim() {
         return values.getOrDefault(OidcOption.ROLES_CLAIM, "groups");
+    }
+
+    /** Returns whether a sign-in after a logout needs a new login at the provider. */
+    boolean requiresNewLogin() {
+        return !get(OidcOption.NEW_LOGIN).equals("off");
     }
 
     boolean usesRoles() {

@@ -1,5 +1,6 @@
 package org.trestle.feature.oidc;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +45,16 @@ record PersonClaims(
         return settings.get(OidcOption.USER_ROLE).isEmpty() || has.test(OidcOption.USER_ROLE)
                 ? Access.USER
                 : Access.NONE;
+    }
+
+    /**
+     * Returns whether the ID token proves a login at the provider within this time. Both of its times come from the provider's
+     * clock, which therefore need not agree with the cluster's. They are whole seconds.
+     */
+    boolean provesLoginWithin(Duration time) {
+        return idToken.get("auth_time") instanceof Number login
+                && idToken.get("iat") instanceof Number issued
+                && issued.longValue() - login.longValue() <= Math.ceilDiv(time.toMillis(), 1000);
     }
 
     boolean hasRoles(OidcSettings settings) {

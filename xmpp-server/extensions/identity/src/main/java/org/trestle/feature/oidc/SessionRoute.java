@@ -166,8 +166,7 @@ public final class SessionRoute implements JsonRoute {
 
     /** A revocation has no rate limit, so that a thief with a session cannot prevent it. */
     private CompletionStage<HttpRouteResponse> revoke(Session session, String id) {
-        return passwords
-                .revoke(session.jid(), id)
+        return sessions.revoke(session.jid(), id)
                 .thenApply(count -> count > 0
                         ? success(json -> {})
                         : JsonResponses.error(

@@ -18,6 +18,8 @@ final class SignInFailure extends Exception {
         DENIED,
         /** The browser has not started this sign-in, or has taken too long. */
         EXPIRED,
+        /** The provider has not confirmed the new login that a logout requires. */
+        LOGIN,
         /** The person lacks the required role. */
         ROLE,
         /** The claims contain no usable user name. */

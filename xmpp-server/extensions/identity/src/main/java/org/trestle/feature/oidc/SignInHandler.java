@@ -1,6 +1,7 @@
 package org.trestle.feature.oidc;
 
 import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -22,14 +23,29 @@ import org.trestle.runtime.shell.ConsoleException;
 final class SignInHandler {
     private static final Logger LOG = LoggerFactory.getLogger(SignInHandler.class);
 
+    /** The result of a return from the provider. */
+    sealed interface Outcome {
+        record SignedIn(String jid) implements Outcome {}
+
+        /** The person must visit the provider again, to consent or to log in. */
+        record Revisit(PendingSignIn next) implements Outcome {}
+    }
+
     private final Tables tables;
     private final ReplicatedAccountStore accounts;
     private final IdentityLinkStore links;
     private final GrantStore grants;
+    private final LogoutStore logouts;
     private final Predicate<String> reserved;
 
     /** @param reserved tests whether an invitation reserves a bare JID */
-    SignInHandler(Tables tables, ReplicatedAccountStore accounts, GrantStore grants, Predicate<String> reserved) {
+    SignInHandler(
+            Tables tables,
+            ReplicatedAccountStore accounts,
+            GrantStore grants,
+            LogoutStore logouts,
+            Predicate<String> reserved) {
+        this.logouts = logouts;
         this.reserved = reserved;
         this.tables = tables;
         this.accounts = accounts;
@@ -37,19 +53,28 @@ final class SignInHandler {
         this.grants = grants;
     }
 
-    /** Returns the bare JID of the person's account, or null if the person must visit the provider again to consent. Blocks. */
-    @Nullable
-    String signIn(OidcProvider provider, String code, PendingSignIn pending) throws SignInFailure, ConsoleException {
+    /** Blocks. */
+    Outcome signIn(OidcProvider provider, String code, PendingSignIn pending) throws SignInFailure, ConsoleException {
         OidcSettings settings = provider.settings();
         OIDCTokenResponse answer = provider.redeem(code, pending);
         PersonClaims claims = provider.claims(answer.getOIDCTokens(), pending);
         Await.done(tables.barrier(), Await.CHANGE_TIMEOUT);
         String jid = links.accountOf(claims.person());
+        Instant loginAfter = pending.loginAfter();
+        if (loginAfter != null) {
+            requireLoginAfter(loginAfter, claims);
+        }
+        Instant logout = jid == null || !settings.requiresNewLogin() ? null : logouts.last(jid);
+        if (logout != null
+                && (loginAfter == null || loginAfter.isBefore(logout))
+                && !claims.provesLoginWithin(Duration.between(logout, grants.now()))) {
+            return new Outcome.Revisit(pending.againForLoginAfter(logout));
+        }
         Grant former = jid == null ? null : grants.find(jid);
         Grant grant = grant(settings, claims, former, provider.offlineToken(answer, pending), pending);
         boolean admitted = grant.admits(settings, grants.now());
         if (admitted && !grant.refresh().isUsable(settings) && provider.needsConsent(answer, pending)) {
-            return null;
+            return new Outcome.Revisit(pending.againForConsent());
         }
         if (jid == null) {
             requireAdmitted(admitted, claims, settings);
@@ -64,7 +89,23 @@ final class SignInHandler {
         }
         requireAdmitted(admitted, claims, settings);
         requireEnabled(jid);
-        return jid;
+        return new Outcome.SignedIn(jid);
+    }
+
+    /** A visitor can remove the request for a new login from the URL, and a provider can ignore it. */
+    private void requireLoginAfter(Instant logout, PersonClaims claims) throws SignInFailure {
+        // Glewlwyd 2.7 obeys the request, but its token endpoint always states the time 0, because it has no session
+        // cookie.
+        boolean hasNoTime = claims.idToken().get("auth_time") instanceof Number time && time.longValue() == 0;
+        if (!hasNoTime && !claims.provesLoginWithin(Duration.between(logout, grants.now()))) {
+            throw new SignInFailure(
+                    Reason.LOGIN,
+                    "a sign-in after a logout needs a new login at the provider, but "
+                            + (claims.idToken().containsKey("auth_time")
+                                    ? "the provider has reused an older one"
+                                    : "the ID token lacks the claim auth_time")
+                            + "; if the provider cannot confirm new logins, run \"xmpp oidc set --new-login off\"");
+        }
     }
 
     /** Describes what a sign-in would do, and changes nothing. Returns null if the person must consent first. Blocks. */

@@ -7,6 +7,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -28,6 +29,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.base.time.Timers;
 import org.trestle.feature.oidc.OidcProvider.PendingSignIn;
 import org.trestle.feature.oidc.SignInFailure.Reason;
+import org.trestle.feature.oidc.SignInHandler.Outcome;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
@@ -60,6 +62,7 @@ public final class SignInRoute implements HttpRoute {
     private static final Duration MAX_SIGN_IN_TIME = Duration.ofMinutes(15);
     private static final String CONSENT = "consent";
     private static final String TRIAL = "trial";
+    private static final String LOGIN_AFTER = "login-after=";
     private static final int THREADS = 8;
     private static final int MAX_QUEUED = 2048;
 
@@ -147,7 +150,12 @@ public final class SignInRoute implements HttpRoute {
                 pending.get(2),
                 pending.get(3),
                 flags.contains(CONSENT),
-                flags.contains(TRIAL));
+                flags.contains(TRIAL),
+                flags.stream()
+                        .filter(flag -> flag.startsWith(LOGIN_AFTER))
+                        .map(flag -> Instant.parse(flag.substring(LOGIN_AFTER.length())))
+                        .findFirst()
+                        .orElse(null));
         return run(request, destination, started.trial(), () -> finish(request, started, destination))
                 .thenApply(response -> pendingCookie.isSetBy(response) ? response : pendingCookie.clear(response));
     }
@@ -205,15 +213,19 @@ public final class SignInRoute implements HttpRoute {
                     Reason.PROVIDER, "the Host header is not usable for a redirect URI; a proxy must forward it");
         }
         Await.done(clusterKey.ensure(), Await.CHANGE_TIMEOUT);
+        Instant loginAfter =
+                !trial && provider.settings().requiresNewLogin() && LogoutStore.isMarked(request) ? timers.now() : null;
         // A forged Host header gains nothing, because the provider accepts only the redirect URIs that are registered
         // there.
         return toProvider(
-                provider, PendingSignIn.create("https://" + request.host() + CALLBACK, false, trial), destination);
+                provider,
+                PendingSignIn.create("https://" + request.host() + CALLBACK, false, trial, loginAfter),
+                destination);
     }
 
     private HttpRouteResponse toProvider(OidcProvider provider, PendingSignIn pending, String destination) {
         return pendingCookie.set(
-                redirect(provider.authorizationUrl(pending)),
+                redirect(provider.authorizationUrl(pending, timers.now())),
                 List.of(
                         pending.state(),
                         pending.nonce(),
@@ -221,7 +233,8 @@ public final class SignInRoute implements HttpRoute {
                         pending.redirectUri(),
                         destination,
                         pending.consent() ? CONSENT : "",
-                        pending.trial() ? TRIAL : ""));
+                        pending.trial() ? TRIAL : "",
+                        pending.loginAfter() == null ? "" : LOGIN_AFTER + pending.loginAfter()));
     }
 
     private HttpRouteResponse finish(HttpRequest request, PendingSignIn pending, String destination)
@@ -244,21 +257,20 @@ public final class SignInRoute implements HttpRoute {
         if (pending.trial()) {
             TrialReport report = handler.trial(provider, code, pending);
             return report == null
-                    ? askForConsent(provider, pending, destination)
+                    ? toProvider(provider, pending.againForConsent(), destination)
                     : page(HttpResponseStatus.OK, report.text());
         }
-        String jid = handler.signIn(provider, code, pending);
-        if (jid == null) {
-            return askForConsent(provider, pending, destination);
-        }
+        return switch (handler.signIn(provider, code, pending)) {
+            case Outcome.Revisit(PendingSignIn next) -> toProvider(provider, next, destination);
+            case Outcome.SignedIn(String jid) -> admit(request, jid, destination);
+        };
+    }
+
+    private HttpRouteResponse admit(HttpRequest request, String jid, String destination) throws ConsoleException {
         HttpRouteResponse response =
                 Await.done(sessions.begin(request, jid, redirect(destination)), Await.CHANGE_TIMEOUT);
         journal.admitted(request.client(), jid, request.secure());
         return response;
-    }
-
-    private HttpRouteResponse askForConsent(OidcProvider provider, PendingSignIn first, String destination) {
-        return toProvider(provider, PendingSignIn.create(first.redirectUri(), true, first.trial()), destination);
     }
 
     private static HttpRouteResponse page(HttpResponseStatus status, String text) {
@@ -269,8 +281,10 @@ public final class SignInRoute implements HttpRoute {
 
     private HttpRouteResponse failed(HttpRequest request, String destination, SignInFailure failure) {
         journal.refused(request.client(), null, "single-sign-on", failure.description());
-        return redirect(DEVICES + "?problem=" + failure.reason().label() + "&return="
-                + URLEncoder.encode(destination, StandardCharsets.UTF_8));
+        HttpRouteResponse response = redirect(DEVICES + "?problem="
+                + failure.reason().label() + "&return=" + URLEncoder.encode(destination, StandardCharsets.UTF_8));
+        // The next attempt then prompts for a login, which also works with a provider that ignores max_age.
+        return failure.reason() == Reason.LOGIN ? LogoutStore.mark(response) : response;
     }
 
     private static HttpRouteResponse redirect(String location) {

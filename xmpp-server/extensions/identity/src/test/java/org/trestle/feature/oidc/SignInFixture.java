@@ -32,6 +32,7 @@ import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.time.Timers;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.TestTables;
 import org.trestle.net.http.HttpRequest;
@@ -54,7 +55,10 @@ abstract class SignInFixture implements Timers {
     final GrantStore grants = new GrantStore(tables, this);
     final ProviderMonitor providers = new ProviderMonitor(settings, this);
     final PersonConfirmer confirmer = new PersonConfirmer(accounts, new IdentityLinkStore(tables), grants);
-    final BrowserSessions sessions = new BrowserSessions(tables, accounts, grants, new ClusterKey(tables, random));
+    int featureLevel = Cluster.CURRENT_LEVEL;
+    private final LogoutStore logouts = new LogoutStore(tables, this::now, () -> featureLevel);
+    final BrowserSessions sessions =
+            new BrowserSessions(tables, accounts, grants, logouts, new ClusterKey(tables, random));
     final SessionRoute api = new SessionRoute(settings, sessions, grants, accounts.devicePasswordStore(), this);
     final SignInRoute first = signInRoute();
     final SignInRoute second = signInRoute();
@@ -82,8 +86,8 @@ abstract class SignInFixture implements Timers {
         ClusterKey key = new ClusterKey(tables, random);
         return new SignInRoute(
                 providers,
-                new SignInHandler(tables, accounts, grants, "invited@example.com"::equals),
-                new BrowserSessions(tables, accounts, grants, key),
+                new SignInHandler(tables, accounts, grants, logouts, "invited@example.com"::equals),
+                new BrowserSessions(tables, accounts, grants, logouts, key),
                 key,
                 LoginListener.NONE,
                 this);
@@ -112,8 +116,11 @@ abstract class SignInFixture implements Timers {
 
     /** Starts on one node and returns to the other. Returns the page at which the browser arrives. */
     String signIn(String subject) throws Exception {
-        String next = finish(provider.authorize(start("/join"), subject));
-        return next.startsWith(provider.issuer()) ? finish(provider.authorize(next, subject)) : next;
+        String next = start("/join");
+        for (int visits = 0; visits < 3 && next.startsWith(provider.issuer()); visits++) {
+            next = finish(provider.authorize(next, subject));
+        }
+        return next;
     }
 
     String start(String destination) throws Exception {

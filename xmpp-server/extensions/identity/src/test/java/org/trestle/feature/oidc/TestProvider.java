@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
@@ -75,6 +76,9 @@ public final class TestProvider implements AutoCloseable {
     final Map<String, Object> tokenFields = new ConcurrentHashMap<>();
 
     volatile int userInfoStatus = 200;
+
+    /** Decides from the authorization request how long ago the person has logged in. With null, the ID token does not say. */
+    volatile Function<Map<String, List<String>>, @Nullable Duration> loginAge = request -> Duration.ZERO;
 
     private final Map<String, Authorization> codes = new ConcurrentHashMap<>();
     private final Map<String, String> refreshTokens = new ConcurrentHashMap<>();
@@ -222,11 +226,14 @@ public final class TestProvider implements AutoCloseable {
                 || !granted.request().get("redirect_uri").equals(form.get("redirect_uri"))) {
             return null;
         }
+        Instant now = Instant.now();
+        Duration age = loginAge.apply(granted.request());
         JWTClaimsSet.Builder claims = new JWTClaimsSet.Builder()
                 .issuer(issuer())
                 .subject(granted.subject())
                 .audience(CLIENT)
-                .issueTime(Date.from(Instant.now()))
+                .issueTime(Date.from(now))
+                .claim("auth_time", age == null ? null : now.minus(age).getEpochSecond())
                 .expirationTime(Date.from(Instant.now().plusSeconds(600)))
                 .claim("nonce", granted.request().get("nonce").get(0));
         people.get(granted.subject()).forEach(claims::claim);
