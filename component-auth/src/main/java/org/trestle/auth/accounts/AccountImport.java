@@ -1,5 +1,6 @@
 package org.trestle.auth.accounts;
 
+import java.util.HashMap;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -173,11 +174,13 @@ final class AccountImport {
         // Counts the accounts that an earlier attempt has already written with the same SCRAM keys. A commit can take
         // effect even though it was reported as failed.
         int before = 0;
+        Map<String, AccountRow.Rating> ratings = new HashMap<>();
+        batch.entries().forEach(each -> ratings.put(each.jid(), AccountRow.Rating.of(each.jid(), each.password())));
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
             long identity = row == null ? AccountIdentity.create() : AccountIdentity.of(row);
-            byte[] value = new AccountRow(admin, account.getValue()).encode(identity);
+            byte[] value = new AccountRow(admin, account.getValue(), ratings.getOrDefault(account.getKey(), AccountRow.Rating.UNKNOWN)).encode(identity);
             if (row == null) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedAccountTombstones.requireClean(change, account.getKey());

@@ -11,7 +11,33 @@ import org.trestle.cluster.api.Row;
  * An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. If the account has an
  * {@link AccountIdentity}, the row begins with it.
  */
-record AccountRow(boolean admin, ScramKeys keys) {
+record AccountRow(boolean admin, ScramKeys keys, Rating rating) {
+    /** What the server has learned about the password while it had the plaintext. Earlier releases ignore these flags. */
+    enum Rating {
+        /** An earlier release has stored the password, or only its keys were imported. */
+        UNKNOWN(0),
+        ACCEPTABLE(2),
+        /** The password is weak, or was unknown when the account got its role. It must not give an administrator's rights. */
+        UNTRUSTED(4);
+
+        private final int flag;
+
+        Rating(int flag) {
+            this.flag = flag;
+        }
+
+        static Rating of(String jid, String password) {
+            return SecretStrength.refusal(jid, password) == null ? ACCEPTABLE : UNTRUSTED;
+        }
+
+        private static Rating in(int flags) {
+            if ((flags & UNTRUSTED.flag) != 0) {
+                return UNTRUSTED;
+            }
+            return (flags & ACCEPTABLE.flag) != 0 ? ACCEPTABLE : UNKNOWN;
+        }
+    }
+
     private static final VersionedEncoding FORMAT = new VersionedEncoding(2);
 
     /**
@@ -26,6 +52,15 @@ record AccountRow(boolean admin, ScramKeys keys) {
 
     private static final int IDENTITY_PREFIX_BYTES = 1 + Long.BYTES;
     private static final int ADMIN = 1;
+
+    AccountRow(boolean admin, ScramKeys keys) {
+        this(admin, keys, Rating.UNKNOWN);
+    }
+
+    /** Returns this account with other keys for the same password. */
+    AccountRow withKeys(ScramKeys completed) {
+        return new AccountRow(admin, completed, rating);
+    }
 
     /** Returns the number of bytes that precede the format version of the flags and keys. */
     private static int prefixBytes(byte[] value) {
@@ -56,7 +91,7 @@ record AccountRow(boolean admin, ScramKeys keys) {
 
     private byte[] encodeFlagsAndKeys() {
         return (keys.isComplete() ? FORMAT : SUBSET_FORMAT).write(out -> {
-            out.writeByte(admin ? ADMIN : 0);
+            out.writeByte((admin ? ADMIN : 0) | rating.flag);
             if (keys.isComplete()) {
                 keys.encode(out);
             } else {
@@ -71,8 +106,8 @@ record AccountRow(boolean admin, ScramKeys keys) {
             boolean subset = lacksKeys(row);
             byte[] value = Arrays.copyOfRange(row.value(), prefixBytes(row.value()), row.value().length);
             return (subset ? SUBSET_FORMAT : FORMAT).read(value, in -> {
-                boolean admin = (in.readByte() & ADMIN) != 0;
-                AccountRow account = new AccountRow(admin, subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in));
+                int flags = in.readByte();
+                AccountRow account = new AccountRow((flags & ADMIN) != 0, subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in), Rating.in(flags));
                 if (in.available() > 0) {
                     throw new IllegalArgumentException("it has trailing bytes after its keys");
                 }

@@ -1,5 +1,6 @@
 package org.trestle.auth.accounts;
 
+import org.trestle.auth.accounts.AccountRow.Rating;
 import static org.trestle.auth.accounts.ReplicatedAccountStore.TABLE;
 import static org.trestle.auth.accounts.ReplicatedAccountStore.failed;
 
@@ -77,7 +78,7 @@ final class AccountUpdates {
                         ? failed("this device has been logged out; log in again")
                         : replacedPasswords.commitBefore(
                                 replacedPasswords.add(Change.of(), row.key(), keys, earlier),
-                                () -> replace(row, new AccountRow(admin, keys), external.unlink(change, row.key())));
+                                () -> replace(row, new AccountRow(admin, keys, Rating.of(row.key(), password)), external.unlink(change, row.key())));
             });
         });
     }
@@ -91,23 +92,60 @@ final class AccountUpdates {
                 return promote(row);
             }
             Change.Builder change = Change.of();
+            Rating rating = AccountRow.decode(row).rating();
             if (!admin && AccountRow.decode(row).admin()) {
                 revocations.end(change, row.key(), GrantSource.ADMIN_ROLE);
+                // For an ordinary user, the rating UNTRUSTED would claim that the password is weak.
+                rating = rating == Rating.UNTRUSTED ? Rating.UNKNOWN : rating;
             }
-            return replace(row, new AccountRow(admin, keys(row)), change);
+            return replace(row, new AccountRow(admin, keys(row), rating), change);
         });
     }
 
-    /** Only the hash of the password is known, so it is tested with the guesses of the doctor. */
+    /**
+     * An unknown password is tested with the guesses of the doctor. That proves little, and a SCRAM login never reveals the
+     * password, so the role then stays on hold until {@link #ratePassword} has seen it.
+     */
     private CompletionStage<Void> promote(Row row) {
         ScramKeys keys = keys(row);
-        CompletionStage<Boolean> isGuessed = keys.all().isEmpty()
-                ? CompletableFuture.completedFuture(false)
-                : ReplicatedAccountStore.explainBusy(derivation.matchesAny(keys, SecretStrength.guesses(row.key())));
-        return isGuessed.thenCompose(guessed -> guessed
-                ? failed("the password of " + row.key() + " would open the administration, but it is easy to guess; "
-                        + "first replace it with \"xmpp user passwd " + row.key() + "\"")
-                : replace(row, new AccountRow(true, keys)));
+        if (keys.all().isEmpty() || identityLinks.isLinked(row.key())) {
+            return replace(row, new AccountRow(true, keys));
+        }
+        return switch (AccountRow.decode(row).rating()) {
+            case ACCEPTABLE -> replace(row, new AccountRow(true, keys, Rating.ACCEPTABLE));
+            case UNTRUSTED -> refusePromotion(row.key());
+            case UNKNOWN ->
+                ReplicatedAccountStore.explainBusy(derivation.matchesAny(keys, SecretStrength.guesses(row.key())))
+                        .thenCompose(guessed -> guessed
+                                ? refusePromotion(row.key())
+                                : replace(row, new AccountRow(true, keys, Rating.UNTRUSTED)));
+        };
+    }
+
+    private static CompletionStage<Void> refusePromotion(String jid) {
+        return failed("the password of " + jid + " would open the administration, but it is easy to guess; "
+                + "first replace it with \"xmpp user passwd " + jid + "\"");
+    }
+
+    void ratePassword(String jid, String passwordVersion, String password) {
+        Row row = tables.get(TABLE, jid);
+        AccountRow account = row == null ? null : AccountRow.decode(row);
+        if (row == null
+                || account == null
+                || !account.admin()
+                || account.keys().all().stream().noneMatch(key -> key.version().equals(passwordVersion))) {
+            return;
+        }
+        Rating rating = Rating.of(jid, password);
+        if ((rating == Rating.UNTRUSTED) != (account.rating() == Rating.UNTRUSTED)) {
+            replace(row, new AccountRow(true, keys(row), rating)).whenComplete((done, failure) -> {
+                if (failure != null) { // The next login with this password makes another attempt.
+                    LOG.debug("cannot yet store the rating of the password of {}: {}", jid, failure.getMessage());
+                } else if (rating == Rating.UNTRUSTED) {
+                    LOG.warn("the administrator {} has a weak password, and no rights until \"xmpp user passwd {}\"", jid, jid);
+                }
+            });
+        }
     }
 
     CompletionStage<Void> expireAt(String jid, Instant expiry) {
@@ -163,7 +201,7 @@ final class AccountUpdates {
                 return failed(ErrorCategory.CONFLICT, "the keys of " + jid + " have changed since the login");
             }
             keys.add(key);
-            return replace(row, new AccountRow(account.admin(), ScramKeys.from(keys)));
+            return replace(row, account.withKeys(ScramKeys.from(keys)));
         });
     }
 
@@ -181,7 +219,7 @@ final class AccountUpdates {
                 .thenCompose(matches -> matches
                         ? derivation
                                 .complete(current, password)
-                                .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
+                                .thenCompose(keys -> replace(row, account.withKeys(keys)))
                         : CompletableFuture.<Void>completedFuture(null))
                 .whenComplete((done, failed) -> {
                     if (failed != null) { // The next login with this password makes another attempt to store the keys.

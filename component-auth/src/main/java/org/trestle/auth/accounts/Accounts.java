@@ -44,8 +44,14 @@ public interface Accounts {
     /** Returns whether an account is disabled and when it expires. An unknown JID has the default status. */
     AccountStatus status(String jid);
 
-    /** Returns whether this bare JID belongs to an enabled administrator account. */
+    /** Returns whether this bare JID belongs to an enabled administrator account whose role is not on hold. */
     boolean isAdmin(String jid);
+
+    /**
+     * Returns whether an enabled account has the role of an administrator, but not its rights, because its password is weak or
+     * has not been checked. A new password ends the hold, and so does a login that presents an acceptable one in plaintext.
+     */
+    boolean isAdminOnHold(String jid);
 
     /** Returns whether this bare JID belongs to an administrator account, even a disabled one. */
     boolean hasAdminRole(String jid);

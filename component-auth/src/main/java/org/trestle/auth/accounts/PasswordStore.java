@@ -30,6 +30,11 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     }
 
     @Override
+    public void ratePassword(String account, String passwordVersion, String password) {
+        of(account).ratePassword(account, passwordVersion, password);
+    }
+
+    @Override
     public void addMissingKeys(String account, String password) {
         of(account).addMissingKeys(account, password);
     }

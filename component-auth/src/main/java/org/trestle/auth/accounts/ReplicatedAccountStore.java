@@ -128,7 +128,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         return derived(prepared)
                 .thenCompose(keys -> prepareAddition(key)
                         .thenCompose(leftovers ->
-                                tables.commit(addition(key, new AccountRow(admin, keys), accountStatus, leftovers)
+                                tables.commit(addition(key, new AccountRow(admin, keys, AccountRow.Rating.of(key, password)), accountStatus, leftovers)
                                         .add(also)
                                         .build())))
                 .thenCompose(outcome -> outcome.applied()
@@ -212,8 +212,21 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
 
     @Override
     public boolean isAdmin(String jid) {
+        AccountRow admin = activeAdmin(jid);
+        return admin != null && admin.rating() != AccountRow.Rating.UNTRUSTED;
+    }
+
+    @Override
+    public boolean isAdminOnHold(String jid) {
+        AccountRow admin = activeAdmin(jid);
+        return admin != null && admin.rating() == AccountRow.Rating.UNTRUSTED;
+    }
+
+    private @Nullable AccountRow activeAdmin(String jid) {
         RegisteredAccount account = RegisteredAccount.find(tables, jid);
-        return account != null && account.isActive() && hasAdminRole(jid);
+        Row row = account != null && account.isActive() ? tables.get(TABLE, jid) : null;
+        AccountRow decoded = row == null ? null : AccountRow.decode(row);
+        return decoded != null && decoded.admin() ? decoded : null;
     }
 
     @Override
@@ -358,6 +371,11 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
         return updates.addKey(jid, passwordVersion, key);
+    }
+
+    @Override
+    public void ratePassword(String jid, String passwordVersion, String password) {
+        updates.ratePassword(jid, passwordVersion, password);
     }
 
     @Override

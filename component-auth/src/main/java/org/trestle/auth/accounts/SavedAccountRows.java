@@ -48,7 +48,8 @@ public final class SavedAccountRows {
 
     /** Returns the value of an account's row with another role. */
     public static byte[] withRole(Row account, boolean admin) {
-        return new AccountRow(admin, AccountRow.decode(account).keys()).encode(AccountIdentity.of(account));
+        AccountRow decoded = AccountRow.decode(account);
+        return new AccountRow(admin, decoded.keys(), decoded.rating()).encode(AccountIdentity.of(account));
     }
 
     public static AccountStatus status(@Nullable Row status) {

@@ -9,8 +9,8 @@ import org.trestle.auth.csv.SecretLookalike;
 import org.trestle.base.prep.CredentialNormalizer;
 
 /**
- * How easily a secret can be guessed. The doctor reports every stored secret that is not {@link #ACCEPTABLE}, and operators and
- * administrators cannot get such a password.
+ * How easily a secret can be guessed. The doctor reports every stored secret that is not {@link #ACCEPTABLE}, and operators,
+ * administrators and components cannot get such a secret.
  */
 public enum SecretStrength {
     /** The predictable output of a tool. */
@@ -82,6 +82,14 @@ public enum SecretStrength {
             case WEAK -> refusalBecause(owner, "it is weak");
             case ACCEPTABLE -> null;
         };
+    }
+
+    /** Returns why a call bridge or a gateway cannot get this secret, or null if it can. */
+    public static @Nullable String refusalForComponent(String name, String secret) {
+        return of(name, secret) == ACCEPTABLE
+                ? null
+                : "the secret of " + name + " is easy to guess; choose at least " + MIN_CHARS
+                        + " characters that are not a common password, the name, one repeated character or the output of a tool";
     }
 
     private static String refusalBecause(String owner, String reason) {

@@ -128,6 +128,9 @@ public interface Credentials {
      */
     default void addMissingKeys(String jid, String password) {}
 
+    /** Lets the store judge the strength of a password that a login has just presented. Does not block. */
+    default void ratePassword(String jid, String passwordVersion, String password) {}
+
     /**
      * Stores a SCRAM key for a hash function for which the account has none. The key is not stored if the password has
      * changed since {@code passwordVersion} was read.

@@ -67,10 +67,12 @@ public final class PlaintextPasswordVerifier {
             if (closed != null) {
                 return PasswordVerdict.refused(closed.reason().refusal());
             }
+            String version = own.all().get(0).version();
+            credentials.ratePassword(jid, version, password);
             if (KeyDerivation.lacksKeys(own, password)) {
                 credentials.addMissingKeys(jid, password);
             }
-            return PasswordVerdict.accepted(own.all().get(0).version());
+            return PasswordVerdict.accepted(version);
         });
     }
 

@@ -49,7 +49,7 @@ final class ReplicatedAccountStoreTest {
         byte[] file = (sam + ",imported\n").getBytes(StandardCharsets.UTF_8);
         got(accounts.add(sam, "one", false));
         long first = AccountIdentity.of(tables, sam);
-        got(accounts.passwd(sam, "two"));
+        got(accounts.passwd(sam, "the second one"));
         got(accounts.admin(sam, true));
         got(accounts.importAll(file, true, report -> true));
         assertEquals(first, AccountIdentity.of(tables, sam));

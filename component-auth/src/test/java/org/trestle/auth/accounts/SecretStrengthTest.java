@@ -14,7 +14,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.LocalTables;
 
 /** Every way of giving an operator or an administrator a password refuses a weak one. */
@@ -56,11 +59,59 @@ final class SecretStrengthTest {
         assertTrue(KeyDerivation.matchesNow(Objects.requireNonNull(accounts.keys(JID)), STRONG));
     }
 
-    @Test
-    void aUserWithACommonPasswordDoesNotBecomeAnAdministrator() throws Exception {
-        got(accounts.add(JID, "admin", false));
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "x", "qwerty", "aaaaaaaa"})
+    void aUserWithAWeakPasswordDoesNotBecomeAnAdministrator(String weak) throws Exception {
+        got(accounts.add(JID, weak, false));
+        assertRefused(accounts.admin(JID, true));
+        got(accounts.passwd(JID, STRONG));
+        got(accounts.passwd(JID, weak));
         assertRefused(accounts.admin(JID, true));
         assertFalse(accounts.hasAdminRole(JID));
+
+        got(accounts.importAll((JID + "," + STRONG + "\n").getBytes(StandardCharsets.UTF_8), true, soFar -> true));
+        got(accounts.admin(JID, true));
+        assertTrue(accounts.isAdmin(JID));
+    }
+
+    /** Stores an account as an earlier release did, which left no rating of the password. */
+    private void storeUnrated(String password, boolean admin) throws Exception {
+        byte[] row = new AccountRow(admin, derivation.derive(password)).encode(AccountIdentity.create());
+        got(tables.commit(
+                Change.of().put(ReplicatedAccountStore.TABLE, JID, row).build()));
+    }
+
+    private void present(String password) {
+        accounts.ratePassword(JID, accounts.passwordVersions(JID).get(0), password);
+    }
+
+    @Test
+    void theRoleOfAnUnratedPasswordIsOnHoldUntilALoginHasShownIt() throws Exception {
+        storeUnrated("admin", false);
+        assertRefused(accounts.admin(JID, true));
+
+        storeUnrated(STRONG, false);
+        got(accounts.admin(JID, true));
+        assertTrue(accounts.isAdminOnHold(JID));
+        assertFalse(accounts.isAdmin(JID));
+        accounts.ratePassword(JID, "the version of a replaced password", STRONG);
+        assertFalse(accounts.isAdmin(JID));
+        present(STRONG);
+        assertTrue(accounts.isAdmin(JID));
+    }
+
+    @Test
+    void anEarlierAdministratorKeepsTheRightsUnlessThePasswordProvesWeak() throws Exception {
+        storeUnrated(STRONG, true);
+        assertTrue(accounts.isAdmin(JID));
+        present(STRONG);
+        assertTrue(accounts.isAdmin(JID));
+
+        storeUnrated("x", true);
+        present("x");
+        assertFalse(accounts.isAdmin(JID));
+        got(accounts.passwd(JID, STRONG));
+        assertTrue(accounts.isAdmin(JID));
     }
 
     private static void assertRefused(CompletionStage<?> change) {

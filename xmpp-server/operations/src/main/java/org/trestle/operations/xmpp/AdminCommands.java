@@ -1,5 +1,6 @@
 package org.trestle.operations.xmpp;
 
+import org.trestle.base.prep.CredentialNormalizer;
 import java.util.List;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
@@ -44,7 +45,14 @@ public final class AdminCommands {
 
     private Confirmation add(ConsoleRequest request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.admin(request.argument(0), true));
-        return Confirmation.of("user " + request.argument(0) + " is an administrator");
+        String jid = CredentialNormalizer.bareJid(request.argument(0));
+        String result = "user " + request.argument(0) + " is an administrator";
+        return accounts.isAdminOnHold(jid)
+                ? Confirmation.of(
+                        result,
+                        "the strength of the password is not confirmed, so the rights begin when the user logs in to the"
+                                + " web console with a strong one, or after \"xmpp user passwd " + jid + "\"")
+                : Confirmation.of(result);
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {

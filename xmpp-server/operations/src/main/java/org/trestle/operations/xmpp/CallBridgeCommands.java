@@ -1,5 +1,6 @@
 package org.trestle.operations.xmpp;
 
+import org.trestle.feature.domains.ComponentSecretArguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -148,13 +149,8 @@ public final class CallBridgeCommands {
         return ComponentArguments.name(cluster.tables(), request.argument(0));
     }
 
-    private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
-        String text = request.secret(SECRET_FILE, "callbridge secret", false);
-        try {
-            return Secret.of(text);
-        } catch (IllegalArgumentException unusable) {
-            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
-        }
+    private Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
+        return ComponentSecretArguments.read(request, "callbridge", callBridges.secretsOf(nameOf(request)));
     }
 
     private Confirmation addSecret(ConsoleRequest request) throws ConsoleException, IOException {

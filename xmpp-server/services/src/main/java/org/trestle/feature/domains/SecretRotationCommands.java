@@ -89,6 +89,13 @@ public final class SecretRotationCommands {
                         entry -> null,
                         (entry, wanted) -> Boolean.parseBoolean(wanted)
                                 || secrets.apply(entry).old() == null)
+                .check(entry -> {
+                    T stored = entry.stored();
+                    for (String secret : entry.given("secret")) {
+                        ComponentSecretArguments.requireStrong(
+                                entry.name(), Secret.of(secret), stored == null ? null : secrets.apply(stored));
+                    }
+                })
                 .change(kind.group + " rotate-secret <>")
                 .when(KEEP_OLD_SECRET, true)
                 .change(kind.group + " set-secret <>")
@@ -115,7 +122,7 @@ public final class SecretRotationCommands {
     private Rotation rotate(ConsoleRequest request) throws ConsoleException, IOException {
         String name = nameOf(request);
         ComponentSecrets secrets = secretsOf(name);
-        Secret given = request.option(SECRET_FILE) == null ? null : givenSecret(request);
+        Secret given = request.option(SECRET_FILE) == null ? null : ComponentSecretArguments.read(request, kind.noun, secrets);
         Secret current = secrets.current();
         ComponentSecrets.Old old = secrets.old();
         if (old != null && given != null && current.equals(given)) {
@@ -155,14 +162,6 @@ public final class SecretRotationCommands {
         request.progress("both secrets are valid; give the new one to every instance, and then run \"" + kind.group
                 + " retire-secret " + name + "\"");
         return new Rotation(name, given == null ? next.reveal() : null, next.fingerprint(), current.fingerprint());
-    }
-
-    private Secret givenSecret(ConsoleRequest request) throws ConsoleException, IOException {
-        try {
-            return Secret.of(request.secret(SECRET_FILE, kind.noun + " secret", false));
-        } catch (IllegalArgumentException unusable) {
-            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
-        }
     }
 
     private Confirmation retire(ConsoleRequest request) throws ConsoleException {

@@ -16,11 +16,14 @@ import org.trestle.auth.scram.ScramKeys;
  */
 public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, Credentials passwords) {
 
-    /** Returns the name and role of an account, or null if the account has no administrative access. */
+    /**
+     * Returns the name and role of an account, or null if the account has no administrative access. A role that is on hold
+     * counts, because {@link AdminAuthenticator} judges the password itself, which needs no quorum.
+     */
     @Nullable
     AdminPrincipal find(String account) {
         if (account.indexOf('@') >= 0) {
-            return accounts.isAdmin(account) ? new AdminPrincipal(account, Operator.Role.ADMIN) : null;
+            return accounts.isAdmin(account) || accounts.isAdminOnHold(account) ? new AdminPrincipal(account, Operator.Role.ADMIN) : null;
         }
         Operator operator = operators.find(account);
         return operator == null ? null : new AdminPrincipal(operator.name(), operator.role());

@@ -1,5 +1,6 @@
 package org.trestle.admin.web.login;
 
+import org.trestle.auth.accounts.SecretStrength;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -139,6 +140,18 @@ public final class AdminAuthenticator {
             Function<AdminPrincipal, CompletionStage<HttpRouteResponse>> then) {
         return passwords.check(request, user, password, errors, account -> {
             AdminPrincipal caller = callers.find(account);
+            // An operator's password was chosen for the administration, but a user's may be older than the role.
+            String weakness =
+                    caller != null && account.indexOf('@') >= 0 ? SecretStrength.refusal(account, password) : null;
+            if (weakness != null) {
+                journal.refused(request.client(), account, "weak-password", weakness + " (HTTPS)");
+                return HttpRoute.now(errors.error(
+                        HttpResponseStatus.FORBIDDEN,
+                        weakness
+                                + (callers.passwords().isExternal(account)
+                                        ? ". Change it in the LDAP directory"
+                                        : ". To change it, run \"xmpp user passwd " + account + "\" on a node")));
+            }
             return caller != null
                     ? then.apply(caller)
                     : HttpRoute.now(errors.error(

@@ -1,5 +1,7 @@
 package org.trestle.admin.web.login;
 
+import org.trestle.auth.accounts.AccountImportExport;
+import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -103,6 +105,27 @@ final class AdminAuthenticatorTest {
         assertTrue(
                 adminAccounts.journal.contains("127.0.0.1 admin@example.com wrong-password"),
                 adminAccounts.journal::toString);
+    }
+
+    @Test
+    void aWeakPasswordOpensNothingUntilTheShellHasReplacedIt() throws Exception {
+        for (Map.Entry<String, String> user : Map.of("weak", "qwerty", "strong", "top-secret").entrySet()) {
+            // An import does not rate the passwords, so the promotion cannot refuse them.
+            String jid = user.getKey() + "@example.com";
+            await(adminAccounts.accounts.transfer().add(List.of(new AccountImportExport.Entry(jid, user.getValue(), List.of())), false));
+            await(adminAccounts.accounts.admin(jid, true));
+        }
+        HttpResponse<String> answer = listener.get("/private", "Authorization", TestAdminAccounts.basic("weak:qwerty"));
+        assertEquals(403, answer.statusCode());
+        assertTrue(answer.body().contains("xmpp user passwd weak@example.com"), answer.body());
+        assertEquals(403, listener.post("/api/login", "user=weak&password=qwerty").statusCode());
+        assertFalse(adminAccounts.accounts.isAdmin("weak@example.com"));
+
+        await(adminAccounts.accounts.passwd("weak@example.com", "top-secret"));
+        for (String name : List.of("weak", "strong")) {
+            assertEquals(200, listener.post("/api/login", "user=" + name + "&password=top-secret").statusCode());
+            assertTrue(adminAccounts.accounts.isAdmin(name + "@example.com"), name);
+        }
     }
 
     @Test

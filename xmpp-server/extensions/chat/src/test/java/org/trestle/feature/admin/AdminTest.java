@@ -53,7 +53,7 @@ final class AdminTest {
     void start() throws Exception {
         cluster = new TestCluster(2);
         await(cluster.node(0).accounts.add(jid("root"), "top-secret", true));
-        await(cluster.node(0).accounts.add(jid("bob"), "one", false));
+        await(cluster.node(0).accounts.add(jid("bob"), "the first password", false));
         adminPeer = cluster.node(0).client("root", "r");
         admin = new IqRequester(adminPeer);
     }

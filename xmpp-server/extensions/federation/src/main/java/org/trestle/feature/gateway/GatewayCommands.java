@@ -1,5 +1,6 @@
 package org.trestle.feature.gateway;
 
+import org.trestle.feature.domains.ComponentSecretArguments;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -200,12 +201,9 @@ final class GatewayCommands {
         return ComponentArguments.name(cluster.tables(), request.argument(0));
     }
 
-    private static Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
-        try {
-            return Secret.of(request.secret(SECRET_FILE, "component secret", false));
-        } catch (IllegalArgumentException unusable) {
-            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
-        }
+    private Secret secret(ConsoleRequest request) throws ConsoleException, IOException {
+        Gateway stored = gateways.find(name(request));
+        return ComponentSecretArguments.read(request, "component", stored == null ? null : stored.secrets());
     }
 
     private Confirmation setSecret(ConsoleRequest request) throws ConsoleException, IOException {
