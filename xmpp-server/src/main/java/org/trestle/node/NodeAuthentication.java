@@ -76,7 +76,8 @@ final class NodeAuthentication {
                 derivation,
                 timers::now,
                 ServedDomains.only(() -> served(settings, config)).withPrimary(settings::domain),
-                cleanup.names());
+                cleanup.names(),
+                cluster::level);
         started.add(
                 "cleanup of guests' rights",
                 new GuestRightsCleanupTask(cluster, accounts, timers, cleaner, runtime.metrics));

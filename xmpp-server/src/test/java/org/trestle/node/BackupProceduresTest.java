@@ -241,6 +241,70 @@ final class BackupProceduresTest {
     }
 
     @Test
+    void aDismissedUserReturnsDisabledAndAMistakeIsUndone() throws IOException {
+        run(0, "xmpp user end-access sam");
+        delete(SAM);
+        delete(ANN);
+        assertContains(
+                "Access would return for deleted users: " + ANN + ". Lockouts would remain for disabled users: " + SAM,
+                run(1, "backup rollback night"));
+        run(0, "backup rollback night --force");
+        assertEquals(SAVED, section.notes);
+        assertTrue(node.accounts().status(SAM).disabled());
+        assertFalse(node.accounts().status(ANN).disabled());
+
+        terminal.rename("before-rollback-20261121-153000.bak", "first.bak");
+        delete(SAM);
+        run(0, "backup rollback night --restore-access " + SAM + " --force");
+        assertFalse(node.accounts().status(SAM).disabled());
+
+        // The earlier dismissal does not turn a later mistake into one.
+        delete(SAM);
+        assertContains("Access would return for deleted users: " + SAM, run(1, "backup rollback night"));
+    }
+
+    @Test
+    void aDismissalOutlastsTheReuseOfItsName() throws IOException {
+        run(0, "xmpp user disable sam");
+        delete(SAM);
+        add(SAM);
+        assertContains("Lockouts would remain for disabled users: " + SAM, run(1, "backup rollback night"));
+        run(0, "backup rollback night --force");
+        assertTrue(node.accounts().status(SAM).disabled());
+    }
+
+    @Test
+    void thePreviewNamesEachThingOnceAndByItsKind() throws IOException {
+        for (String command : List.of(
+                "xmpp callbridge add cb2",
+                "xmpp callbridge grant cb2",
+                "xmpp callbridge handover cb2 on",
+                "space add Late --uri night.shift",
+                "xmpp group add Sales",
+                "xmpp group member add Sales sam",
+                "user add watcher audit",
+                "xmpp contact set abuse mailto:abuse@example.com")) {
+            run(0, command);
+        }
+        assertContains(
+                "call bridges: 1 removed (cb2); operators: 1 removed (watcher); groups: 1 removed (sales);"
+                        + " group memberships: 1 removed (sam@example.com); spaces: 1 removed (Late); SSH access of operators: 1 removed (watcher);"
+                        + " grants of call bridges: 1 removed (cb2); handover settings of call bridges: 1 removed (cb2);"
+                        + " other settings: 1 removed (contact.abuse in settings).",
+                run(1, "backup rollback night"));
+    }
+
+    @Test
+    void aBackupCountsOperatorsByTheirRoles() throws IOException {
+        run(0, "user add ops admin");
+        run(0, "user add watcher audit");
+        run(0, "user add script api");
+        String counts = "2 users, 1 administrator, 1 auditor, 1 API account";
+        assertContains(counts, run(0, "backup snapshot noon"));
+        assertContains(counts, run(0, "backup check noon"));
+    }
+
+    @Test
     void anInterruptedRollbackContinues() throws IOException {
         delete(ANN);
         delete(SAM);

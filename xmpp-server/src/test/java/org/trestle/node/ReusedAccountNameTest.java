@@ -40,7 +40,7 @@ final class ReusedAccountNameTest {
 
     /** The tables that keep history or bans, which give no right. The manual lists them under "Delete a user". */
     private static final String KEPT = """
-        .turn-revocations .turn-revoked calls call-events room-events of-room.ban-reasons of-room.files
+        .dismissals .turn-revocations .turn-revoked calls call-events room-events of-room.ban-reasons of-room.files
         of-room.metadata of-room.permissions of-room.polls of-room.speaker-stats of-room.votes .applied-settings bridge-calls
         """;
 

@@ -38,6 +38,7 @@ public final class TestTables {
                     List.of(
                             ".acme",
                             ".deleted-names",
+                            ".dismissals",
                             "of-account.revocations",
                             "of-account.offline",
                             "of-account.uploads",

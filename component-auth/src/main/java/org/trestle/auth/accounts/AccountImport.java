@@ -1,7 +1,7 @@
 package org.trestle.auth.accounts;
 
-import java.util.HashMap;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -180,7 +180,11 @@ final class AccountImport {
             Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
             long identity = row == null ? AccountIdentity.create() : AccountIdentity.of(row);
-            byte[] value = new AccountRow(admin, account.getValue(), ratings.getOrDefault(account.getKey(), AccountRow.Rating.UNKNOWN)).encode(identity);
+            byte[] value = new AccountRow(
+                            admin,
+                            account.getValue(),
+                            ratings.getOrDefault(account.getKey(), AccountRow.Rating.UNKNOWN))
+                    .encode(identity);
             if (row == null) {
                 change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedAccountTombstones.requireClean(change, account.getKey());

@@ -107,7 +107,10 @@ record AccountRow(boolean admin, ScramKeys keys, Rating rating) {
             byte[] value = Arrays.copyOfRange(row.value(), prefixBytes(row.value()), row.value().length);
             return (subset ? SUBSET_FORMAT : FORMAT).read(value, in -> {
                 int flags = in.readByte();
-                AccountRow account = new AccountRow((flags & ADMIN) != 0, subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in), Rating.in(flags));
+                AccountRow account = new AccountRow(
+                        (flags & ADMIN) != 0,
+                        subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in),
+                        Rating.in(flags));
                 if (in.available() > 0) {
                     throw new IllegalArgumentException("it has trailing bytes after its keys");
                 }

@@ -1,6 +1,5 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.auth.accounts.AccountRow.Rating;
 import static org.trestle.auth.accounts.ReplicatedAccountStore.TABLE;
 import static org.trestle.auth.accounts.ReplicatedAccountStore.failed;
 
@@ -14,6 +13,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.accounts.AccountRow.Rating;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKey;
@@ -33,6 +33,7 @@ final class AccountUpdates {
     private final KeyDerivation derivation;
     private final ReplacedPasswordStore replacedPasswords;
     private final CredentialRevocations revocations;
+    private final DismissalStore dismissals;
     private final AccountData accountData;
     private final ExternalAccountStore external;
     private final IdentityLinkStore identityLinks;
@@ -41,7 +42,9 @@ final class AccountUpdates {
             Tables tables,
             KeyDerivation derivation,
             ReplacedPasswordStore replacedPasswords,
-            CredentialRevocations revocations) {
+            CredentialRevocations revocations,
+            DismissalStore dismissals) {
+        this.dismissals = dismissals;
         this.tables = tables;
         this.derivation = derivation;
         this.replacedPasswords = replacedPasswords;
@@ -78,7 +81,10 @@ final class AccountUpdates {
                         ? failed("this device has been logged out; log in again")
                         : replacedPasswords.commitBefore(
                                 replacedPasswords.add(Change.of(), row.key(), keys, earlier),
-                                () -> replace(row, new AccountRow(admin, keys, Rating.of(row.key(), password)), external.unlink(change, row.key())));
+                                () -> replace(
+                                        row,
+                                        new AccountRow(admin, keys, Rating.of(row.key(), password)),
+                                        external.unlink(change, row.key())));
             });
         });
     }
@@ -133,6 +139,7 @@ final class AccountUpdates {
         if (row == null
                 || account == null
                 || !account.admin()
+                || account.rating() == Rating.ACCEPTABLE
                 || account.keys().all().stream().noneMatch(key -> key.version().equals(passwordVersion))) {
             return;
         }
@@ -142,7 +149,10 @@ final class AccountUpdates {
                 if (failure != null) { // The next login with this password makes another attempt.
                     LOG.debug("cannot yet store the rating of the password of {}: {}", jid, failure.getMessage());
                 } else if (rating == Rating.UNTRUSTED) {
-                    LOG.warn("the administrator {} has a weak password, and no rights until \"xmpp user passwd {}\"", jid, jid);
+                    LOG.warn(
+                            "the administrator {} has a weak password, and no rights until \"xmpp user passwd {}\"",
+                            jid,
+                            jid);
                 }
             });
         }
@@ -183,13 +193,17 @@ final class AccountUpdates {
     CompletionStage<Void> del(String jid) {
         return withRow(
                 jid,
-                row -> accountData.deleteExcess(row.key()).thenCompose(rest -> {
-                    Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
-                    rest.forEach(owned -> change.delete(owned.table(), owned.key()));
-                    return confirmed(
-                            row.key(),
-                            DeletedAccountTombstones.commitDeletion(tables, change.build(), List.of(row.key())));
-                }));
+                row -> dismissals
+                        .beforeDeletion(row)
+                        .thenCompose(recorded -> accountData.deleteExcess(row.key()))
+                        .thenCompose(rest -> {
+                            Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
+                            rest.forEach(owned -> change.delete(owned.table(), owned.key()));
+                            return confirmed(
+                                    row.key(),
+                                    DeletedAccountTombstones.commitDeletion(
+                                            tables, change.build(), List.of(row.key())));
+                        }));
     }
 
     CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {

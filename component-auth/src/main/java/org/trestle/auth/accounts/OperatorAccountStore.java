@@ -184,6 +184,15 @@ public final class OperatorAccountStore implements Credentials {
                 "account " + name + " exists already; another password: \"user passwd " + name + "\"");
     }
 
+    /** Returns the role in a row of the table of operators, or null if the row is unreadable. */
+    public static Operator.@Nullable Role roleIn(Row row) {
+        try {
+            return decode(row).role();
+        } catch (IllegalStateException unreadable) {
+            return null;
+        }
+    }
+
     private static byte[] encode(Operator.Role role, ScramKeys keys) {
         return FORMAT.write(out -> {
             out.writeByte(ROLES.indexOf(role));

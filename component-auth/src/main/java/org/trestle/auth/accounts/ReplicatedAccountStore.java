@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateBudgets;
@@ -52,6 +54,16 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     private final ReplacedPasswordStore replacedPasswords;
     private final AccountUpdates updates;
 
+    /** Creates the store for tables that no earlier release shares. */
+    public ReplicatedAccountStore(
+            Tables tables,
+            KeyDerivation derivation,
+            InstantSource clock,
+            ServedDomains domains,
+            DeletedAccountTombstones deletedNames) {
+        this(tables, derivation, clock, domains, deletedNames, () -> Cluster.CURRENT_LEVEL);
+    }
+
     /**
      * Creates the store. {@code deletedNames} removes the rights that a deleted account has left behind, such as room
      * affiliations, before its name is used again.
@@ -63,7 +75,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
             KeyDerivation derivation,
             InstantSource clock,
             ServedDomains domains,
-            DeletedAccountTombstones deletedNames) {
+            DeletedAccountTombstones deletedNames,
+            IntSupplier featureLevel) {
         this.deletedNames = deletedNames;
         this.tables = tables;
         this.clock = clock;
@@ -75,7 +88,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         this.devicePasswords = new DevicePasswordStore(tables, derivation, clock);
         this.revocations = new CredentialRevocations(tables);
         this.replacedPasswords = new ReplacedPasswordStore(tables);
-        this.updates = new AccountUpdates(tables, derivation, replacedPasswords, revocations);
+        this.updates = new AccountUpdates(
+                tables, derivation, replacedPasswords, revocations, new DismissalStore(tables, featureLevel));
         this.missingKeys = new AccountsWithoutScramKeyCounter(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
@@ -127,10 +141,13 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         }
         return derived(prepared)
                 .thenCompose(keys -> prepareAddition(key)
-                        .thenCompose(leftovers ->
-                                tables.commit(addition(key, new AccountRow(admin, keys, AccountRow.Rating.of(key, password)), accountStatus, leftovers)
-                                        .add(also)
-                                        .build())))
+                        .thenCompose(leftovers -> tables.commit(addition(
+                                        key,
+                                        new AccountRow(admin, keys, AccountRow.Rating.of(key, password)),
+                                        accountStatus,
+                                        leftovers)
+                                .add(also)
+                                .build())))
                 .thenCompose(outcome -> outcome.applied()
                         ? awaitAppliedEverywhere(new Account(key, admin, accountStatus))
                         : failed(ErrorCategory.CONFLICT, existsAlready(key)));

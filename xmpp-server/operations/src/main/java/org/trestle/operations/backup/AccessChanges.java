@@ -15,6 +15,7 @@ final class AccessChanges {
     enum Kind {
         DELETED_USER("deleted users"),
         DISABLED_USER("disabled users"),
+        POSSIBLY_DISABLED_USER("deleted users whom an earlier release may have disabled"),
         PASSWORD("old passwords of users"),
         ADMIN_ROLE("former administrators"),
         OPERATOR("deleted operators"),

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.state.StateHeapEstimator;
@@ -18,7 +21,7 @@ import org.trestle.operations.migration.OlderBackupGaps;
 /**
  * A summary of the content of a backup.
  *
- * @param rows the number of rows in each table
+ * @param rows the number of rows in each table, and of the operators with each role
  * @param domains the XMPP domains
  * @param memory the memory that the tables occupy in a node, in bytes
  * @param sections the number of items in each {@link BackupSection}
@@ -37,18 +40,30 @@ record BackupSummary(
         OlderBackupGaps gaps) {
     private static final String DOMAINS = "domains";
 
-    /** Maps each category that a backup summary counts to the table that holds its rows. */
+    private static final String OPERATORS = "operators";
+
+    /** Maps each category that a backup summary counts to its key in {@link #rows}. */
     private static final Map<String, String> COUNTED = counted();
 
     private static Map<String, String> counted() {
         Map<String, String> counted = new LinkedHashMap<>();
         counted.put("users", BackupTables.ACCOUNTS);
         counted.put("callBridges", "callbridges");
-        counted.put("administrators", "operators");
+        counted.put("administrators", keyOf(Operator.Role.ADMIN));
+        counted.put("auditors", keyOf(Operator.Role.AUDIT));
+        counted.put("apiAccounts", keyOf(Operator.Role.API));
         counted.put("rosters", "of-account.rosters");
         counted.put("waitingMessages", "of-account.offline");
         counted.put("turnUsers", "turn-users");
         return counted;
+    }
+
+    private static String keyOf(Operator.@Nullable Role role) {
+        return OPERATORS + " " + role;
+    }
+
+    private static void countOperator(Row operator, Map<String, Integer> rows) {
+        rows.merge(keyOf(OperatorAccountStore.roleIn(operator)), 1, Integer::sum);
     }
 
     /** Summarizes the tables that were just written. */
@@ -56,6 +71,7 @@ record BackupSummary(
             BackupManifest contents, TablesSnapshot tables, Map<String, Long> sections, List<String> missing) {
         Map<String, Integer> rows = new TreeMap<>();
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
+        tables.rows(OPERATORS).forEachRemaining(row -> countOperator(row, rows));
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
         return new BackupSummary(
@@ -84,6 +100,8 @@ record BackupSummary(
                 memory += StateHeapEstimator.of(row);
                 if (table.equals(DOMAINS)) {
                     domains.add(row.key());
+                } else if (table.equals(OPERATORS)) {
+                    countOperator(row, rows);
                 } else if (table.equals(BackupTables.UPLOADS)) {
                     owners.add(BackupTables.owner(row));
                 }
@@ -124,7 +142,8 @@ record BackupSummary(
         counts().forEach((name, count) -> {
             String what = name.replaceAll("([A-Z])", " $1")
                     .toLowerCase(java.util.Locale.ROOT)
-                    .replace("turn", "TURN");
+                    .replace("turn", "TURN")
+                    .replace("api ", "API ");
             if (count > 0) {
                 describe.add(count + " " + (count == 1 ? what.substring(0, what.length() - 1) : what));
             }

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.AccountStatus;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.auth.accounts.DismissalStore;
 import org.trestle.auth.accounts.SavedAccountRows;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Change;
@@ -46,7 +48,13 @@ final class LockoutFilter {
             Map.entry("turn-users", Kind.TURN_USER),
             Map.entry(JITSI_TOKENS, Kind.JITSI_TOKEN));
 
+    /** The releases before 1.8.0, which recorded no dismissals. */
+    private static final Pattern WITHOUT_DISMISSALS = Pattern.compile("(0\\.\\d+|1\\.[0-7])\\.\\d.*");
+
+    private static final AccountStatus DISABLED = new AccountStatus(true, null);
+
     private final TablesSnapshot now;
+    private final boolean knowsDismissals;
     private final Instant time;
     private final RestoredAccess selected;
     private final Set<String> replacedAccounts;
@@ -55,6 +63,7 @@ final class LockoutFilter {
     private final AccessChanges returning = new AccessChanges();
     private final Set<String> usedNames = new HashSet<>();
     private final Set<String> restoredAccounts = new HashSet<>();
+    private final Set<String> dismissedAccounts = new HashSet<>();
     private final Set<String> removedAccounts = new HashSet<>();
     private final Set<String> keptPasswords = new HashSet<>();
     private final Set<String> keptDeletions = new HashSet<>();
@@ -64,7 +73,13 @@ final class LockoutFilter {
      * @param option the value of {@link #OPTION}, or null
      * @param replacedAccounts the accounts that are known to be other ones than those of their names in the backup
      */
-    LockoutFilter(TablesSnapshot now, Instant time, @Nullable String option, Set<String> replacedAccounts) {
+    LockoutFilter(
+            TablesSnapshot now,
+            BackupManifest backup,
+            Instant time,
+            @Nullable String option,
+            Set<String> replacedAccounts) {
+        this.knowsDismissals = !WITHOUT_DISMISSALS.matcher(backup.version()).matches();
         this.now = now;
         this.time = time;
         this.replacedAccounts = replacedAccounts;
@@ -124,7 +139,29 @@ final class LockoutFilter {
         return now.size(TURN_KEYS) + now.size("." + TURN_KEYS) > 0;
     }
 
-    /** A deleted user returns, because undoing a deletion is the purpose of a rollback. The role does not return with it. */
+    /**
+     * A deleted user returns, because undoing a deletion is the purpose of a rollback. The role does not return with it, and the
+     * account is disabled if it was, or may have been, at its deletion.
+     */
+    private List<Change.Op> deletedAccount(Change.Op op, Row saved) {
+        String jid = op.key();
+        restoredAccounts.add(jid);
+        Change.Op account = !SavedAccountRows.isAdmin(saved) || isLifted(Kind.ADMIN_ROLE, jid)
+                ? op
+                : put(op, SavedAccountRows.withRole(saved, false));
+        if (knowsDismissals && !DismissalStore.contains(now, saved)) {
+            returning.add(Kind.DELETED_USER, jid);
+        } else if (!isLifted(dismissal(), jid)) {
+            dismissedAccounts.add(jid);
+            return List.of(account, SavedAccountRows.write(jid, DISABLED));
+        }
+        return List.of(account);
+    }
+
+    private Kind dismissal() {
+        return knowsDismissals ? Kind.DISABLED_USER : Kind.POSSIBLY_DISABLED_USER;
+    }
+
     private List<Change.Op> account(Change.Op op, @Nullable Row current, Row saved) {
         String jid = op.key();
         if (!SavedAccountRows.isReadable(saved)) {
@@ -132,10 +169,7 @@ final class LockoutFilter {
         }
         boolean admin = SavedAccountRows.isAdmin(saved);
         if (current == null || AccountIdentity.hasEnded(current, saved) || replacedAccounts.contains(jid)) {
-            restoredAccounts.add(jid);
-            returning.add(Kind.DELETED_USER, jid);
-            return List.of(
-                    !admin || isLifted(Kind.ADMIN_ROLE, jid) ? op : put(op, SavedAccountRows.withRole(saved, false)));
+            return deletedAccount(op, saved);
         }
         if (!SavedAccountRows.isReadable(current)) {
             returning.add(Kind.PASSWORD, jid);
@@ -159,8 +193,16 @@ final class LockoutFilter {
         if (restoredAccounts.contains(jid)) {
             if (saved.isBlocked(time)) {
                 returning.remove(Kind.DELETED_USER, jid);
+                returning.remove(dismissal(), jid);
             }
-            return List.of(op);
+            if (!dismissedAccounts.contains(jid)) {
+                return List.of(op);
+            }
+            if (saved.disabled()) {
+                remaining.remove(dismissal(), jid); // The backup has this lockout too, so no option lifts it.
+            }
+            AccountStatus stricter = SavedAccountRows.stricter(DISABLED, saved);
+            return stricter.equals(DISABLED) ? List.of() : List.of(SavedAccountRows.write(jid, stricter));
         }
         if (removedAccounts.contains(jid) || now.get(BackupTables.ACCOUNTS, jid) == null) {
             return List.of(op);

@@ -13,11 +13,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
+import org.trestle.auth.accounts.SavedAccountRows;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.feature.calls.space.SavedSpaceRows;
 import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -28,6 +31,29 @@ final class RollbackPreview {
 
     private static final Map<String, String> KINDS = kinds();
     private static final String OTHERS = "other settings";
+
+    /** The tables of settings that belong to something else. Unlike those in {@link #KINDS}, their rows count as no loss of data. */
+    private static final Map<String, String> DETAILS = Map.ofEntries(
+            Map.entry("callbridge-grants", "grants of call bridges"),
+            Map.entry("callbridge-handover", "handover settings of call bridges"),
+            Map.entry("callbridge-pools", "pool settings of call bridges"),
+            Map.entry("callbridge-grace", "grace periods of call bridges"),
+            Map.entry("operators.ssh", "SSH access of operators"),
+            Map.entry(SavedAccountRows.STATUS_TABLE, "statuses of users"),
+            Map.entry("of-account.blocking", "block lists"),
+            Map.entry("of-account.archive-preferences", "archive preferences"),
+            Map.entry("of-account.oidc-link", "links to the OpenID provider"),
+            Map.entry("of-account.ldap-entry", "links to the LDAP directory"),
+            Map.entry("ldap-sources", "LDAP directories"),
+            Map.entry("room-services", "room services"),
+            Map.entry("turn-servers", "external TURN servers"),
+            Map.entry("join-page-images", "pictures of the join page"));
+
+    /** The tables that change only together with a row that is counted. */
+    private static final Set<String> DERIVED = Set.of("space-addresses", "of-account.other-form");
+
+    /** The groups are counted by their names, so a row of this table matters only if it changes. */
+    private static final String GROUPS = "groups";
 
     private final TablesSnapshot now;
     private final Map<String, Counts> counts = new LinkedHashMap<>();
@@ -44,7 +70,7 @@ final class RollbackPreview {
         kinds.put(BackupTables.ACCOUNTS, "users");
         kinds.put("callbridges", "call bridges");
         kinds.put(GatewayStore.TABLE, "components");
-        kinds.put("operators", "administrators");
+        kinds.put("operators", "operators");
         kinds.put("domains", "domains");
         kinds.put("of-account.rosters", "rosters");
         kinds.put(RoomBackup.ROOMS, "persistent rooms");
@@ -109,6 +135,7 @@ final class RollbackPreview {
     RollbackPreview(TablesSnapshot now) {
         this.now = now;
         KINDS.values().forEach(kind -> counts.put(kind, new Counts()));
+        new TreeSet<>(DETAILS.values()).forEach(kind -> counts.put(kind, new Counts()));
         counts.put(OTHERS, new Counts());
     }
 
@@ -119,17 +146,7 @@ final class RollbackPreview {
             // counted.
             return;
         }
-        Counts kind = counts.computeIfAbsent(KINDS.getOrDefault(op.table(), OTHERS), none -> new Counts());
-        if (op.delete()) {
-            kind.removed++;
-            if (kind.removedNames.size() < MAX_LISTED_NAMES) {
-                kind.removedNames.add(op.key());
-            }
-        } else if (now.get(op.table(), op.key()) == null) {
-            kind.restored++;
-        } else {
-            kind.changed++;
-        }
+        tally(op, now.get(op.table(), op.key()));
         if (op.table().equals(BackupTables.ACCOUNTS) || op.table().equals(RoomBackup.ROOMS)) {
             compareOwner(op);
         } else if (!KINDS.containsKey(op.table())
@@ -137,6 +154,31 @@ final class RollbackPreview {
                 && !RoomBackup.isRoomTable(op.table())) {
             settings.add(op);
         }
+    }
+
+    private void tally(Change.Op op, @Nullable Row current) {
+        boolean isGroup = op.table().equals(GROUPS);
+        if (DERIVED.contains(op.table()) || (isGroup && (op.delete() || current == null))) {
+            return;
+        }
+        String label = isGroup ? GROUPS : KINDS.getOrDefault(op.table(), DETAILS.getOrDefault(op.table(), OTHERS));
+        Counts kind = Objects.requireNonNull(counts.get(label));
+        if (op.delete()) {
+            kind.removed++;
+            if (kind.removedNames.size() < MAX_LISTED_NAMES) {
+                kind.removedNames.add(label.equals(OTHERS) ? op.key() + " in " + op.table() : nameOf(op, current));
+            }
+        } else if (current == null) {
+            kind.restored++;
+        } else {
+            kind.changed++;
+        }
+    }
+
+    private static String nameOf(Change.Op op, @Nullable Row current) {
+        return current != null && op.table().equals(SavedSpaceRows.TABLE)
+                ? SavedSpaceRows.displayName(current)
+                : op.key();
     }
 
     /** Determines what a write to the row of an account or a room means for its stored data. */
@@ -203,8 +245,7 @@ final class RollbackPreview {
     boolean losesData() {
         return !replacedAccounts.isEmpty()
                 || counts.entrySet().stream()
-                        .anyMatch(kind ->
-                                kind.getValue().removed > 0 && !kind.getKey().equals(OTHERS));
+                        .anyMatch(kind -> kind.getValue().removed > 0 && KINDS.containsValue(kind.getKey()));
     }
 
     boolean isEmpty() {

@@ -105,7 +105,7 @@ final class RollbackProcedure {
         TablesSnapshot now = cluster.tables().image();
         RollbackPreview preview = preview(now, file);
         LockoutFilter lockouts = new LockoutFilter(
-                now, snapshots.now(), request.option(LockoutFilter.OPTION), preview.replacedAccounts());
+                now, contents, snapshots.now(), request.option(LockoutFilter.OPTION), preview.replacedAccounts());
         RetainedLimits limits = RetainedLimits.among(preview.settings(), snapshots.sections());
         RollbackPreview writes = RollbackPreview.of(
                 now, file, true, this::isGuest, op -> limits.covers(op) ? List.of() : lockouts.apply(op));

@@ -84,8 +84,9 @@ final class TableRestorer {
         for (int round = 0; round < MAX_PASSES; round++) {
             TablesSnapshot now = tables.image();
             ChunkedTableChange change = new ChunkedTableChange(tables, running, precondition);
-            LockoutFilter lockouts =
-                    rollbackTime == null ? null : new LockoutFilter(now, rollbackTime, restoredAccess, Set.of());
+            LockoutFilter lockouts = rollbackTime == null
+                    ? null
+                    : new LockoutFilter(now, file.summary().contents(), rollbackTime, restoredAccess, Set.of());
             BackupDiff differences = new BackupDiff(now, running, guests, difference -> {
                 if (limits.covers(difference)) {
                     return;

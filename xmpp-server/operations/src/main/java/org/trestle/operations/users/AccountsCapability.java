@@ -28,6 +28,7 @@ public final class AccountsCapability {
             .table(".auth", CONFIGURATION)
             .table("users", CONFIGURATION)
             .table(".deleted-names", DURABLE_STATE)
+            .table(".dismissals", DURABLE_STATE)
             .table("of-account.other-form", CONFIGURATION)
             .table("of-account.standing", CONFIGURATION)
             .liveTable(

@@ -1,9 +1,9 @@
 package org.trestle.operations.xmpp;
 
-import org.trestle.base.prep.CredentialNormalizer;
 import java.util.List;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;

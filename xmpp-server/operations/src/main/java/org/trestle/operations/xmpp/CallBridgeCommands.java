@@ -1,6 +1,5 @@
 package org.trestle.operations.xmpp;
 
-import org.trestle.feature.domains.ComponentSecretArguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.ComponentArguments;
+import org.trestle.feature.domains.ComponentSecretArguments;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;

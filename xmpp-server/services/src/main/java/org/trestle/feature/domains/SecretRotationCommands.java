@@ -122,7 +122,8 @@ public final class SecretRotationCommands {
     private Rotation rotate(ConsoleRequest request) throws ConsoleException, IOException {
         String name = nameOf(request);
         ComponentSecrets secrets = secretsOf(name);
-        Secret given = request.option(SECRET_FILE) == null ? null : ComponentSecretArguments.read(request, kind.noun, secrets);
+        Secret given =
+                request.option(SECRET_FILE) == null ? null : ComponentSecretArguments.read(request, kind.noun, secrets);
         Secret current = secrets.current();
         ComponentSecrets.Old old = secrets.old();
         if (old != null && given != null && current.equals(given)) {

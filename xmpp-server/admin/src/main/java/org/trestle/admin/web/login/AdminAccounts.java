@@ -23,7 +23,9 @@ public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, C
     @Nullable
     AdminPrincipal find(String account) {
         if (account.indexOf('@') >= 0) {
-            return accounts.isAdmin(account) || accounts.isAdminOnHold(account) ? new AdminPrincipal(account, Operator.Role.ADMIN) : null;
+            return accounts.isAdmin(account) || accounts.isAdminOnHold(account)
+                    ? new AdminPrincipal(account, Operator.Role.ADMIN)
+                    : null;
         }
         Operator operator = operators.find(account);
         return operator == null ? null : new AdminPrincipal(operator.name(), operator.role());

@@ -1,6 +1,5 @@
 package org.trestle.admin.web.login;
 
-import org.trestle.auth.accounts.SecretStrength;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -20,6 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.accounts.SecretStrength;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Tables;
 import org.trestle.net.http.HttpRequest;

@@ -1,6 +1,5 @@
 package org.trestle.feature.gateway;
 
-import org.trestle.feature.domains.ComponentSecretArguments;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -24,6 +23,7 @@ import org.trestle.base.address.ComponentAddresses;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.domains.ComponentArguments;
+import org.trestle.feature.domains.ComponentSecretArguments;
 import org.trestle.feature.domains.SecretRotationCommands;
 import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.runtime.console.Await;

@@ -19,6 +19,11 @@ public final class SavedSpaceRows {
         return space == null ? row.key() : space.joinId();
     }
 
+    public static String displayName(Row row) {
+        MeetingSpace space = MeetingSpaceStore.decode(row);
+        return space == null ? row.key() : space.displayName();
+    }
+
     /** Returns the members and the access methods that only the saved space has. */
     public static List<String> returningAccess(Row current, Row saved) {
         MeetingSpace now = MeetingSpaceStore.decode(current);
