@@ -52,6 +52,9 @@ public final class PostgresCommands implements Subsystem {
     private static final String REMEDY =
             "check the database; \"xmpp store postgres enable\" replaces the URL and the password";
 
+    private static final String TLS_ADVICE = ". A URL without sslmode requires verified TLS: add sslrootcert=FILE for a"
+            + " private CA, or sslmode=disable to send messages in clear text";
+
     /**
      * The status of the PostgreSQL database. If none is configured, all components are null. Otherwise {@code settings}
      * is set, together with either {@code usage} or {@code problem}.
@@ -161,7 +164,11 @@ public final class PostgresCommands implements Subsystem {
                                         text -> PostgresLocation.of(text, "any", "")
                                                 .url())
                                 .required(),
-                        database -> database.location().url())
+                        database -> database.location().url(),
+                        (database, wanted) -> new PostgresLocation(wanted, "", "")
+                                .withDefaultTls(database.location())
+                                .url()
+                                .equals(database.location().url()))
                 .field(
                         "user",
                         SettingType.TEXT.required(),
@@ -193,15 +200,17 @@ public final class PostgresCommands implements Subsystem {
         int keepDays = days != null
                 ? PageOptions.number("--keep-days", days, 0, MAX_KEEP_DAYS)
                 : current == null ? PostgresSettings.DEFAULT_KEEP_DAYS : current.keepDays();
-        PostgresLocation location;
+        PostgresLocation given;
         try {
             // The URL is checked first, so that a mistake in it is reported before the prompt for the password.
             PostgresLocation.of(request.argument(0), request.argument(1), "");
-            location = PostgresLocation.of(
+            given = PostgresLocation.of(
                     request.argument(0), request.argument(1), request.secret("--password-file", "password", false));
         } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
         }
+        PostgresLocation location = given.withDefaultTls(current == null ? null : current.location());
+        String advice = location.equals(given) ? "" : TLS_ADVICE;
         DestructiveOperationLock.run(cluster, "xmpp store postgres enable", () -> {
             try {
                 String loss = control.lossOfUsing(location);
@@ -210,7 +219,7 @@ public final class PostgresCommands implements Subsystem {
                 return true;
             } catch (PostgresAdminOperations.RefusedException refused) {
                 throw new ConsoleException(
-                        ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed", refused);
+                        ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed" + advice, refused);
             }
         });
         return Confirmation.of(
@@ -260,17 +269,26 @@ public final class PostgresCommands implements Subsystem {
         if (usage == null) {
             return List.of();
         }
+        DiagnosticFinding service = usage.backlog() < BACKLOG_WARNING
+                ? DiagnosticFinding.verified(
+                        DiagnosticFinding.Layer.SERVICE,
+                        Set.of(),
+                        "PostgreSQL accepts this node and holds " + usage.records() + " archived records")
+                : new DiagnosticFinding(
+                        DiagnosticFinding.Layer.SERVICE,
+                        Set.of(),
+                        "PostgreSQL lacks " + usage.backlog() + " writes, which the nodes keep meanwhile",
+                        "if \"xmpp store postgres status\" shows that this number does not fall, check the load of the database");
+        if (!Boolean.TRUE.equals(status.setting(settings -> settings.location().lacksTlsChoice()))) {
+            return List.of(service);
+        }
         return List.of(
-                usage.backlog() < BACKLOG_WARNING
-                        ? DiagnosticFinding.verified(
-                                DiagnosticFinding.Layer.SERVICE,
-                                Set.of(),
-                                "PostgreSQL accepts this node and holds " + usage.records() + " archived records")
-                        : new DiagnosticFinding(
-                                DiagnosticFinding.Layer.SERVICE,
-                                Set.of(),
-                                "PostgreSQL lacks " + usage.backlog() + " writes, which the nodes keep meanwhile",
-                                "if \"xmpp store postgres status\" shows that this number does not fall, check the load of the database"));
+                service,
+                new DiagnosticFinding(
+                        DiagnosticFinding.Layer.STRENGTH,
+                        Set.of(),
+                        "the URL of PostgreSQL has no sslmode, so messages may cross the network in clear text",
+                        "repeat \"xmpp store postgres enable\" with sslmode=verify-full and sslrootcert in the URL"));
     }
 
     @Override

@@ -33,6 +33,9 @@ public record PostgresLocation(String url, String user, String password) {
     /** The value of {@code sslrootcert} that selects the host's trust store. */
     static final String SYSTEM_CA = "system";
 
+    private static final Pattern LOOPBACK =
+            Pattern.compile("postgresql://((?i:localhost)|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?/.*");
+
     /** Validates an operator's URL. The message of an {@link IllegalArgumentException} never quotes it, as it may contain a secret. */
     public static PostgresLocation of(String text, String user, String password) {
         if (text.contains("@") || text.toLowerCase(Locale.ROOT).contains("password=")) {
@@ -60,6 +63,30 @@ public record PostgresLocation(String url, String user, String password) {
                     "sslrootcert=system requires sslmode=verify-full, because anybody can get a certificate from a public CA");
         }
         return location;
+    }
+
+    /**
+     * Returns this location with verified TLS, unless its URL has an {@code sslmode} or names only loopback. The mode becomes part
+     * of the URL, because a stored URL without one keeps meaning {@code prefer}.
+     *
+     * @param current the location in use, which keeps working as it does when its password or its other settings are changed
+     */
+    public PostgresLocation withDefaultTls(@Nullable PostgresLocation current) {
+        if (!lacksTlsChoice()
+                || (current != null
+                        && current.lacksTlsChoice()
+                        && current.address().equals(address()))) {
+            return this;
+        }
+        String added = "sslmode=verify-full" + (parameter("sslrootcert") == null ? "&sslrootcert=" + SYSTEM_CA : "");
+        return new PostgresLocation(url + (url.contains("?") ? "&" : "?") + added, user, password);
+    }
+
+    /** Returns whether messages may cross the network unprotected although the operator has not said so. */
+    public boolean lacksTlsChoice() {
+        return parameter("sslmode") == null
+                && !SYSTEM_CA.equals(parameter("sslrootcert"))
+                && !addresses().stream().allMatch(LOOPBACK.asMatchPredicate());
     }
 
     /** Returns the URL without its parameters. */
