@@ -1,5 +1,13 @@
 package org.trestle.node;
 
+import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.callbridge.Secret;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -84,11 +92,18 @@ final class SettingsNodeTest extends RunningNodeFixture {
     }
 
     @Test
-    void onlyACallIdThatSomebodyHasChosenAdmitsWithoutAPasscode() throws Exception {
+    void aNewSpaceGetsAPasscodeUnlessTheFileDeclinesIt() throws Exception {
         apply("spaces { plain {}, open.passcode = null, chosen.call-id = 2000 }", "");
         assertContains("\"hasPasscode\":true", run("trestle space show plain --json"));
         assertContains("\"hasPasscode\":false", run("trestle space show open --json"));
-        assertContains("\"hasPasscode\":false", run("trestle space show chosen --json"));
+        String chosen = run("trestle space show chosen --json");
+        assertContains("\"hasPasscode\":true", chosen);
+
+        // Applying the file again keeps that passcode, and gives none to an existing space.
+        run("trestle space add older --call-id 2001 --passcode none");
+        apply("spaces { plain {}, open.passcode = null, chosen.call-id = 2000, older.call-id = 2001 }", " --prune");
+        assertEquals(chosen, run("trestle space show chosen --json"));
+        assertContains("\"hasPasscode\":false", run("trestle space show older --json"));
 
         apply("spaces.plain.passcode.file = secret", "");
         assertContains(SettingsOperator.SECRET, run("trestle space show plain"));
@@ -102,11 +117,91 @@ final class SettingsNodeTest extends RunningNodeFixture {
         return report;
     }
 
+    /** Stores a call bridge as an earlier release did, with any secret. */
+    private void storeBridge(String name, String secret) throws Exception {
+        new ReplicatedCallBridgeStore(node.cluster().tables(), new SecureRandom())
+                .addSecret(name, Secret.of(secret))
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aComponentKeepsAWeakSecretButGetsNoNewOne() throws Exception {
+        storeBridge("cb1", "x");
+        run("component add irc");
+        operator.save("old", "x");
+        operator.save("weak", "password");
+        run("callbridge set-secret cb1 --secret-file old");
+        apply("call-bridges.cb1 { secret.file = old, handover = true }", "");
+
+        operator.save("bridge.conf", "call-bridges.cb1.secret.file = weak");
+        operator.save("gateway.conf", "components.sms.secret.file = weak");
+        for (String command : List.of(
+                "xmpp callbridge add-secret cb2 --secret-file old",
+                "xmpp callbridge set-secret cb1 --secret-file weak",
+                "xmpp callbridge rotate-secret cb1 --secret-file weak",
+                "xmpp component add sms --secret-file weak",
+                "xmpp component set-secret irc --secret-file old",
+                "xmpp component rotate-secret irc --secret-file weak",
+                "settings diff bridge.conf",
+                "settings apply gateway.conf")) {
+            assertContains("is easy to guess", operator.attempt(node.commands(), command).text());
+        }
+    }
+
+    @Test
+    void anAuditorSeesNoCallIdThatAdmitsByItself() throws Exception {
+        run("trestle user add watcher audit");
+        run("user add sam");
+        run("trestle space add Guarded --call-id 730000001");
+        apply("spaces { \"call-id:739999991\" { passcode = null, owner = sam }, a739999992 { call-id = 739999992, passcode = null } }", "");
+        post("/api/v1/coSpaces", "callId=739999993&secondaryUri=739999993");
+        String space = "/api/v1/coSpaces/" + spaceId("730000001");
+        post(space + "/accessMethods", "callId=739999994");
+
+        for (String path : List.of(
+                "/api/v2/space/list",
+                "/api/v2/settings/export",
+                "/api/v1/coSpaces",
+                "/api/v1/coSpaces/" + spaceId("739999993"),
+                space + "/accessMethods")) {
+            assertContains("73999999", get(path, "root"));
+            assertFalse(get(path, "watcher").contains("73999999"), path);
+        }
+        assertContains("730000001", get("/api/v2/space/list", "watcher"));
+        assertFalse(run("user access sam").contains("73999999"));
+
+        // Neither a search nor an argument confirms a guess.
+        assertContains("\"total\":0", asAuditor("space list", "search", "7399"));
+        assertContains("no space has", asAuditor("call show", "space", "739999993"));
+        assertContains("there is no call", asAuditor("call show", "space", "730000001"));
+    }
+
+    private String spaceId(String callId) throws IOException {
+        return run("trestle space show " + callId + " --json").replaceFirst("(?s).*?\"id\":\"([^\"]+).*", "$1");
+    }
+
+    private String get(String path, String caller) throws Exception {
+        HttpRouteResponse response = send("GET", path, basic(caller));
+        assertEquals(200, response.status().code(), path);
+        return new String(response.content(), StandardCharsets.UTF_8);
+    }
+
+    private String asAuditor(String words, String field, String value) throws IOException {
+        ConsoleCommand<?> command = node.commands().find(List.of(words.split(" ")));
+        try {
+            return ApiCommandCall.run(command, Map.of(field, List.of(value)), "watcher", ConsoleCommand.Permission.LOOK)
+                    .json();
+        } catch (ConsoleException refused) {
+            return refused.getMessage();
+        }
+    }
+
     @Test
     void theDoctorNamesGuessableSecretsUntilTheFileHasReplacedThem() throws Exception {
         storeOperator("ops", "# Ansible managed");
         storeOperator("lazy", "secret");
-        post("/api/v2/xmpp/callbridge/add-secret", "name=cb1&secret=%7B%7B+bridge+%7D%7D");
+        storeBridge("cb1", "{{ bridge }}");
         run("trestle space add pin --passcode 4711");
         run("trestle call webhook set https://localhost/conference/events --new-secret");
         String report = doctor();

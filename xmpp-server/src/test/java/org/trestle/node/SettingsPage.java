@@ -40,7 +40,7 @@ final class SettingsPage {
             - **Repetition.** A run without differences writes nothing. Runs on several nodes take turns, and wait up to five minutes for that.
             - **Accounts.** An export has the administrators and the accounts that other settings name. A new account without `password` gets a random one,
               so give those of Jitsi's service accounts here.
-            - **Spaces and rooms.** A space is named by its URI, or as `"call-id:1001"` if it has none. A new space gets a new join link. An export omits the rooms of users.
+            - **Spaces and rooms.** A space is named by its URI, or as `"call-id:1001"` if it has none. A new space gets a new join link, and a random passcode unless it has `passcode = null`. An export omits the rooms of users.
 
             With `--json`, apply reports `changed` and diff reports `differs`. Both list the `changes`, the omitted settings that are `kept`, the references
             that were `notCompared`, the `remainingAccess` and the `lockouts`. The last two are warnings, and do not change the exit code.

@@ -118,8 +118,8 @@ final class UserGrantsTest {
 
     @Test
     void anOwnerWhoIsAlsoAMemberLosesBothAndTheCallIdGetsAPasscode() throws IOException {
-        run("space add Team --call-id 4711 --owner sam");
-        run("space add Other --call-id 4712");
+        run("space add Team --call-id 4711 --owner sam --passcode none");
+        run("space add Other --call-id 4712 --passcode none");
         MeetingSpaceStore spaces = new MeetingSpaceStore(node.tables, new SecureRandom());
         MeetingSpace other = spaces.findByCallId("4712");
         new SpaceAccessEditor(node.cluster(), new SecureRandom())
@@ -127,7 +127,7 @@ final class UserGrantsTest {
                 .toCompletableFuture()
                 .join();
 
-        assertContains("the call ID alone opens 4712", run("xmpp user end-access sam"));
+        assertContains("the call ID alone opens Other", run("xmpp user end-access sam"));
 
         MeetingSpace team = spaces.findByCallId("4711");
         assertFalse(team.isOwnedBy(SAM) || team.members().contains(SAM));

@@ -76,7 +76,7 @@ final class JanusBridgeIT {
                 other.start();
                 failing.awaitReady();
                 other.awaitReady();
-                node.command("space", "add", "Team", "--call-id", "1000");
+                node.command("space", "add", "Team", "--call-id", "1000", "--passcode", "none");
                 List<String> join = new ArrayList<>(host.wrapper());
                 join.addAll(List.of("curl", "--silent", "--insecure", "--data", "call=1000"));
                 join.add("https://" + node.address() + ":" + node.sharedPort() + "/api/join");

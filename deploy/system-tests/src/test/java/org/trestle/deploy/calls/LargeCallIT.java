@@ -59,7 +59,15 @@ final class LargeCallIT {
                 bridge.start();
                 cluster.addUser("ann", "password of Ann");
                 first.command(
-                        "space", "add", "All hands", "--call-id", CALL_ID, "--owner", "ann@" + ProcessCluster.DOMAIN);
+                        "space",
+                        "add",
+                        "All hands",
+                        "--call-id",
+                        CALL_ID,
+                        "--passcode",
+                        "none",
+                        "--owner",
+                        "ann@" + ProcessCluster.DOMAIN);
                 bridge.awaitReady();
                 String status = first.list("bridge", "status");
                 assertTrue(status.contains("janus"), () -> status + bridge.log());

@@ -84,7 +84,7 @@ final class PerceivedCallsIT {
         NodeProcess first = cluster.node(1);
         List<String> words = new ArrayList<>(
                 List.of("space", "add", name, "--call-id", callId, "--owner", "ann@" + ProcessCluster.DOMAIN));
-        words.addAll(List.of(options));
+        words.addAll(options.length == 0 ? List.of("--passcode", "none") : List.of(options));
         String space = first.command(words.toArray(String[]::new));
         return "https://" + first.address() + ":" + first.sharedPort() + "/join/" + callId
                 + space.substring(space.indexOf("?secret=")).split("\\s")[0];

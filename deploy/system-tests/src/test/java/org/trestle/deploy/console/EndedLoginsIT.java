@@ -32,7 +32,8 @@ final class EndedLoginsIT {
                     List.of("user add admin admin", "xmpp user add " + DANA, "xmpp user add " + BOB + " --admin")) {
                 withPassword(node, command);
             }
-            String space = node.command("space", "add", "Planning", "--call-id", "5000", "--owner", DANA);
+            String space = node.command(
+                    "space", "add", "Planning", "--call-id", "5000", "--passcode", "none", "--owner", DANA);
             String invitation = node.command("xmpp", "invite", "add", "erin@" + ProcessCluster.DOMAIN);
             try (BridgeProcess bridge = new BridgeProcess(node, "host", "trestle.bridge.media = mesh", List.of())) {
                 List<String> steps = PageScript.run(

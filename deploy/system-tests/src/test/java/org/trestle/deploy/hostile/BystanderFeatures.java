@@ -40,7 +40,7 @@ public final class BystanderFeatures {
         closing.add(new MockRemoteServer(cluster.node(1), PARTNER, partnerInput::add));
         this.cluster = cluster;
         cluster.addUser("erin", "erin");
-        cluster.node(1).command("space", "add", "Bystanders", "--call-id", CALL_ID);
+        cluster.node(1).command("space", "add", "Bystanders", "--call-id", CALL_ID, "--passcode", "none");
         try (RawClient erin = login(cluster.node(1))) {
             publish(erin, KEYS, "current", "device");
             publish(erin, "pictures", "a", "x".repeat(200_000));

@@ -258,8 +258,8 @@ final class HostileClientsIT {
         NodeProcess first = cluster.node(1);
         bridge = closing.add(new BridgeProcess(first, "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start();
-        first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID);
-        first.command("space", "add", "Link", "--call-id", LINK_CALL_ID);
+        first.command("space", "add", "Visitors", "--call-id", FeatureAbuses.CALL_ID, "--passcode", "none");
+        first.command("space", "add", "Link", "--call-id", LINK_CALL_ID, "--passcode", "none");
         first.commandWithInput(
                 HostileVisitor.PASSWORD + "\n",
                 "xmpp",

@@ -454,7 +454,7 @@ final class PackageIT {
         // The container has only loopback, where the default mode would not start Janus.
         runInside("sh", "-c", "echo 'trestle.bridge.media = janus' >>/var/lib/trestle/bridge.conf");
         runInside("systemctl", "enable", "--now", "trestle-bridge");
-        assertTrue(runInside("trestle", "space", "add", "Team", "--call-id", "1000")
+        assertTrue(runInside("trestle", "space", "add", "Team", "--call-id", "1000", "--passcode", "none")
                 .contains("/join/1000?secret="));
         awaitBridgeStarts(1);
         runInside("systemctl", "kill", "--signal=KILL", "trestle-bridge");

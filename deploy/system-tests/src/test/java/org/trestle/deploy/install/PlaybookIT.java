@@ -156,6 +156,7 @@ final class PlaybookIT {
         machines.run(3, "trestle bridge init && systemctl enable --now trestle-bridge");
         machines.run(3, "timeout 120 sh -c 'until journalctl --unit trestle-bridge | grep READY; do sleep 1; done'");
 
+        machines.run(3, "trestle space set standup --passcode none");
         example.usePlaybookOf(AnsibleExample.SOURCE);
         assertEquals(
                 List.of("joined", "continued"),

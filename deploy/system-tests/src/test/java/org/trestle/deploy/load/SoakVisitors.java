@@ -43,7 +43,7 @@ final class SoakVisitors implements AutoCloseable {
     SoakVisitors(ProcessCluster cluster, String source) throws IOException {
         this.cluster = cluster;
         this.source = source;
-        cluster.node(1).command("space", "add", "Soak", "--call-id", CALL_ID);
+        cluster.node(1).command("space", "add", "Soak", "--call-id", CALL_ID, "--passcode", "none");
         bridge = new BridgeProcess(cluster.node(1), "calls", "trestle.bridge.media = mesh", List.of());
         bridge.start();
         bridge.awaitReady();

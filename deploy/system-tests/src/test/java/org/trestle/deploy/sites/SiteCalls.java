@@ -91,7 +91,7 @@ final class SiteCalls implements AutoCloseable {
         services.values().forEach(each -> each.bridge.kill());
         startBridge(victim);
         String callId = Integer.toString(1000 + ++calls);
-        String space = node.command("space", "add", "Call " + callId, "--call-id", callId);
+        String space = node.command("space", "add", "Call " + callId, "--call-id", callId, "--passcode", "none");
         String path =
                 "/join/" + callId + space.substring(space.indexOf("?secret=")).split("\\s")[0];
         PageScript.Action completeOtherSite = () -> {

@@ -76,7 +76,7 @@ final class SiteDrainIT {
             assertTrue(refusal.contains(reason), refusal);
         }
 
-        east.command("space", "add", "Team", "--call-id", "1000");
+        east.command("space", "add", "Team", "--call-id", "1000", "--passcode", "none");
         BridgeProcess westBridge = bridge(west, "bridge2");
         String admission = Shell.run(
                 "curl",

@@ -78,7 +78,7 @@ final class UpgradeIT {
                 closing.add(new BridgeProcess(cluster.node(1), "calls", "trestle.bridge.media = mesh", List.of()));
         bridge.start(earlier);
         EdgeProcess edge = closing.add(new EdgeProcess(earlier, cluster.node(1)));
-        cluster.node(1).command("space", "add", "Weekly", "--call-id", CALL_ID);
+        cluster.node(1).command("space", "add", "Weekly", "--call-id", CALL_ID, "--passcode", "none");
         createRoom();
         Set<String> commands = readOnlyCommands(cluster.node(1));
         bridge.awaitReady();

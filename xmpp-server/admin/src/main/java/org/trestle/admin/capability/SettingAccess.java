@@ -23,6 +23,7 @@ public final class SettingAccess<T> {
     private boolean logins;
     private Predicate<T> disabled = entry -> false;
     private Predicate<T> replaced = entry -> false;
+    private Predicate<T> admitting = entry -> false;
 
     SettingAccess() {}
 
@@ -70,7 +71,17 @@ public final class SettingAccess<T> {
         return this;
     }
 
-    // The methods that apply calls.
+    /** Selects the entries whose ordinary values give access. The role audit gets no export of a section that has one. */
+    public SettingAccess<T> secretIf(Predicate<T> condition) {
+        admitting = condition;
+        return this;
+    }
+
+    // The methods that apply and export call.
+
+    public boolean isSecret(T stored) {
+        return admitting.test(stored);
+    }
 
     public boolean hasLogins() {
         return logins;

@@ -98,7 +98,7 @@ public final class SettingsCommands {
     private String export(ConsoleRequest request) throws ConsoleException, IOException {
         // Without a quorum, the node might export an outdated or empty state, which --prune would later restore.
         ReadBarrier.require(node.cluster());
-        String text = SettingsFileWriter.export(Capability.settingsOf(capabilities), node);
+        String text = SettingsFileWriter.export(Capability.settingsOf(capabilities), node, request.maySeeSecrets());
         if (HoconValue.isTooLarge(text)) {
             request.progress(
                     "WARNING: this export is too large to apply at once; split it, and apply the parts without --prune");

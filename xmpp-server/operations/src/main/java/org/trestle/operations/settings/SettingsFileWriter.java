@@ -29,16 +29,18 @@ final class SettingsFileWriter {
     private static final Pattern ESCAPED = Pattern.compile("[\"\\\\\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\x{fffd}]");
 
     private final NodeContext node;
+    private final boolean maySeeSecrets;
 
     /** The entries that the sections written so far name, by section. */
     private final Map<String, Set<String>> named = new HashMap<>();
 
-    private SettingsFileWriter(NodeContext node) {
+    private SettingsFileWriter(NodeContext node, boolean maySeeSecrets) {
+        this.maySeeSecrets = maySeeSecrets;
         this.node = node;
     }
 
-    static String export(List<SettingsSection<?>> sections, NodeContext node) {
-        SettingsFileWriter writer = new SettingsFileWriter(node);
+    static String export(List<SettingsSection<?>> sections, NodeContext node, boolean maySeeSecrets) {
+        SettingsFileWriter writer = new SettingsFileWriter(node, maySeeSecrets);
         Deque<String> texts = new ArrayDeque<>();
         // A section names only entries of earlier ones, which must then be exported too.
         for (int i = sections.size() - 1; i >= 0; i--) {
@@ -54,6 +56,10 @@ final class SettingsFileWriter {
         StringBuilder text = new StringBuilder();
         for (String name : names) {
             T stored = view.finder().of(name);
+            if (stored != null && !maySeeSecrets && section.access().isSecret(stored)) {
+                // If only this entry were omitted, --prune would delete it.
+                return "# The section " + section.name() + " is omitted, because its values give access.\n";
+            }
             if (stored != null) {
                 String fields = fields(section, name, stored);
                 text.append(section.shape() == Shape.NAMED ? block(key(name), fields) : fields);

@@ -57,8 +57,13 @@ public final class ApiCommandCall {
         if (!permission.covers(command.requiredPermission(call.options.keySet()))) {
             throw new ConsoleException(ErrorCategory.FORBIDDEN, "this account is read-only and cannot see secrets");
         }
-        CommandResult<?> answer =
-                command.execute(new ConsoleRequest(call.arguments, call.options, call.terminal, true, caller));
+        CommandResult<?> answer = command.execute(new ConsoleRequest(
+                call.arguments,
+                call.options,
+                call.terminal,
+                true,
+                caller,
+                permission.covers(ConsoleCommand.Permission.CHANGE)));
         return new Outcome(answer.exit(), TerminalEscaper.json(answer.json()), call.terminal.notes());
     }
 

@@ -191,7 +191,13 @@ public final class CommandDispatcher implements Console {
             throw new ConsoleException(
                     "unexpected argument \"" + arguments.get(maxArguments) + "\"; usage: " + command.line());
         }
-        return new ConsoleRequest(arguments, options, terminal, json, user.name());
+        return new ConsoleRequest(
+                arguments,
+                options,
+                terminal,
+                json,
+                user.name(),
+                user.permission().covers(ConsoleCommand.Permission.CHANGE));
     }
 
     /** Replaces each {@linkplain Usage.Parameter#fileOption file option} with the parameter that it stands for. */

@@ -16,13 +16,25 @@ import org.trestle.runtime.shell.Terminal;
  * @param options the value of each option; empty for a flag
  * @param batch whether the caller is a program that reads the output only when it is complete
  * @param caller the bare JID or the operator account that has logged in, or null on the node's own socket
+ * @param maySeeSecrets false for the role audit, from which a read-only command must hide whatever gives access
  */
 public record ConsoleRequest(
         List<String> arguments,
         Map<String, String> options,
         Terminal terminal,
         boolean batch,
-        @Nullable String caller) {
+        @Nullable String caller,
+        boolean maySeeSecrets) {
+
+    /** Creates the request of a caller who has all rights. */
+    public ConsoleRequest(
+            List<String> arguments,
+            Map<String, String> options,
+            Terminal terminal,
+            boolean batch,
+            @Nullable String caller) {
+        this(arguments, options, terminal, batch, caller, true);
+    }
 
     public String argument(int index) {
         return arguments.get(index);

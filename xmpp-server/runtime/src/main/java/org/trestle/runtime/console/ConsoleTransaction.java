@@ -40,7 +40,8 @@ public final class ConsoleTransaction {
                     request.options(),
                     new CachingTerminal(request.terminal()),
                     request.batch(),
-                    request.caller());
+                    request.caller(),
+                    request.maySeeSecrets());
             try {
                 return run(() -> {
                     try {

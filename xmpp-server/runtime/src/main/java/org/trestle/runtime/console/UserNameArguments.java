@@ -56,7 +56,8 @@ public record UserNameArguments(Supplier<@Nullable String> primaryDomain, Predic
                         (name, typed) -> typed.equalsIgnoreCase("none") ? typed : complete(typed, domain(request)));
             }
         }
-        return new ConsoleRequest(arguments, options, request.terminal(), request.batch(), request.caller());
+        return new ConsoleRequest(
+                arguments, options, request.terminal(), request.batch(), request.caller(), request.maySeeSecrets());
     }
 
     private @Nullable String domain(ConsoleRequest request) {

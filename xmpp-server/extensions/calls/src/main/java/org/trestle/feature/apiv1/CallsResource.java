@@ -33,8 +33,11 @@ final class CallsResource {
         List<LiveCall> calls = services.calls().list().stream()
                 .filter(call -> request.passes(SPACE_FILTER, call.space()))
                 .toList();
-        return XmlResponses.ok(
-                request.list(NAME, calls, this::name, call -> summary(call).build()));
+        return XmlResponses.ok(request.list(
+                NAME,
+                calls,
+                call -> name(call, request),
+                call -> summary(call, request).build()));
     }
 
     HttpRouteResponse start(ApiV1Request request) throws ApiV1Exception, ConsoleException {
@@ -64,7 +67,7 @@ final class CallsResource {
         long seconds =
                 Duration.between(call.started(), services.clock().instant()).toSeconds();
         String participants = Integer.toString(call.members().size());
-        return XmlResponses.ok(summary(call)
+        return XmlResponses.ok(summary(call, request)
                 .child("durationSeconds", Long.toString(Math.max(0, seconds)))
                 .child("numCallLegs", participants)
                 .child("maxCallLegs", Integer.toString(call.peak()))
@@ -103,19 +106,19 @@ final class CallsResource {
      * Returns the name of the call's space. The name is empty if the space has been deleted and the bridge has not yet
      * ended the call.
      */
-    private String name(LiveCall call) {
+    private String name(LiveCall call, ApiV1Request request) {
         MeetingSpace space = services.spaces().find(call.space());
-        return space == null ? "" : space.displayName();
+        return space == null ? "" : space.shownTo(request.maySeeSecrets()).displayName();
     }
 
     /**
      * Builds the summary of a call. The API's {@code callCorrelator} identifies a call across bridges; the call's ID
      * already does that, so it is used for both.
      */
-    private Element.Builder summary(LiveCall call) {
+    private Element.Builder summary(LiveCall call, ApiV1Request request) {
         return XmlResponses.of("call")
                 .attribute("id", call.id())
-                .child("name", name(call))
+                .child("name", name(call, request))
                 .child(SPACE, call.space())
                 .child("callCorrelator", call.id());
     }

@@ -31,7 +31,7 @@ final class MeetingSpacesResource {
     private static final Set<String> UNSUPPORTED =
             Set.of("tenant", "callProfile", "callLegProfile", "callBrandingProfile");
 
-    /** The fields that a list shows and that its filter searches. None of them is a secret. */
+    /** The fields that a list shows and that its filter searches. */
     private static final List<MeetingSpaceField> LISTED = List.of(
             MeetingSpaceField.NAME, MeetingSpaceField.URI, MeetingSpaceField.SECONDARY_URI, MeetingSpaceField.CALL_ID);
 
@@ -44,7 +44,9 @@ final class MeetingSpacesResource {
     HttpRouteResponse list(ApiV1Request request) throws ApiV1Exception {
         return XmlResponses.ok(request.list(
                 NAME,
-                services.spaces().list(),
+                services.spaces().list().stream()
+                        .map(space -> space.shownTo(request.maySeeSecrets()))
+                        .toList(),
                 MeetingSpacesResource::searchText,
                 space -> summary(space).build()));
     }
@@ -94,7 +96,7 @@ final class MeetingSpacesResource {
         if (space == null) {
             throw ApiV1Exception.missing(MISSING, "there is no space with this ID");
         }
-        return space;
+        return space.shownTo(request.maySeeSecrets());
     }
 
     private static Map<MeetingSpaceField, String> values(ApiV1Request request) throws ApiV1Exception {

@@ -103,9 +103,9 @@ final class TicketRequestHandler implements IqHandler {
                 .admit(space, account, admission.grant(space, credentials, account), account)
                 .thenAccept(result -> {
                     if (result instanceof AdmissionResult.Denied denied) {
-                        log.warn("join user={} space={} refused: {}", account, space.joinId(), denied.detail());
+                        log.warn("join user={} space={} refused: {}", account, space.publicId(), denied.detail());
                     } else {
-                        log.info("join user={}: admitted to the space {}", account, space.joinId());
+                        log.info("join user={}: admitted to the space {}", account, space.publicId());
                     }
                     answer(request, result);
                 });

@@ -72,11 +72,11 @@ public final class CallQualityCommands {
         if (selector != null && (byCall.containsKey(selector) || stores.calls().find(selector) != null)) {
             byCall.keySet().retainAll(Set.of(selector));
         } else if (selector != null) {
-            String space = stores.resolve(selector).id();
+            String space = stores.resolve(request).id();
             byCall.values().removeIf(call -> !call.get(0).participant().space().equals(space));
         }
         List<CallQualityView> calls = byCall.values().stream()
-                .map(call -> view(call, selector != null))
+                .map(call -> view(call, selector != null, request.maySeeSecrets()))
                 .filter(call -> kind == Kind.ALL || call.live() == (kind == Kind.LIVE))
                 .sorted(Comparator.comparing(
                         call -> call.latest().participant().callStarted(), Comparator.reverseOrder()))
@@ -85,13 +85,13 @@ public final class CallQualityCommands {
                 calls.stream().skip(offset).limit(limit).toList(), offset, calls.size(), collected.unresponsive());
     }
 
-    private CallQualityView view(List<ParticipantQuality> reports, boolean detailed) {
+    private CallQualityView view(List<ParticipantQuality> reports, boolean detailed, boolean maySeeSecrets) {
         ParticipantQuality.Participant first = reports.get(0).participant();
         MeetingSpace space = stores.spaces().find(first.space());
         LiveCall current = stores.calls().inSpace(first.space());
         LiveCall live = current != null && current.id().equals(first.call()) ? current : null;
         return new CallQualityView(
-                space == null ? first.space() : space.displayName(),
+                space == null ? first.space() : space.shownTo(maySeeSecrets).displayName(),
                 live != null,
                 reports.stream()
                         .map(each -> new CallQualityView.Member(

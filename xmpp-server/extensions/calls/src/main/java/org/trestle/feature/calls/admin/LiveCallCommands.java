@@ -113,24 +113,24 @@ public final class LiveCallCommands {
 
     private List<CallView> list(ConsoleRequest request) {
         ReadBarrier.await(services.cluster(), request);
-        return services.calls().list().stream().map(this::view).toList();
+        return services.calls().list().stream().map(call -> view(call, request)).toList();
     }
 
     private CallView show(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(services.cluster(), request);
-        return view(resolve(request));
+        return view(resolve(request), request);
     }
 
     private Confirmation lock(ConsoleRequest request, boolean locked) throws ConsoleException {
         LiveCall call =
                 Await.appliedEverywhere(services.cluster(), services.calls().lock(resolve(request), locked));
-        return Confirmation.of("the call in " + view(call).name() + " is " + (locked ? "locked" : "unlocked"));
+        return Confirmation.of("the call in " + view(call, request).name() + " is " + (locked ? "locked" : "unlocked"));
     }
 
     private Confirmation end(ConsoleRequest request) throws ConsoleException {
         LiveCall call = resolve(request);
         Await.appliedEverywhere(services.cluster(), services.calls().end(call));
-        return Confirmation.of("the call in " + view(call).name() + " has ended");
+        return Confirmation.of("the call in " + view(call, request).name() + " has ended");
     }
 
     /** Returns the live call that the command's argument names, either by the call's ID or by its space. */
@@ -139,7 +139,7 @@ public final class LiveCallCommands {
         if (call != null) {
             return call;
         }
-        MeetingSpace space = services.resolve(request.argument(0));
+        MeetingSpace space = services.resolve(request);
         call = services.calls().inSpace(space.id());
         if (call == null) {
             throw new ConsoleException(
@@ -149,8 +149,9 @@ public final class LiveCallCommands {
         return call;
     }
 
-    private CallView view(LiveCall call) {
-        MeetingSpace space = services.spaces().find(call.space());
+    private CallView view(LiveCall call, ConsoleRequest request) {
+        MeetingSpace stored = services.spaces().find(call.space());
+        MeetingSpace space = stored == null ? null : stored.shownTo(request.maySeeSecrets());
         long seconds =
                 Duration.between(call.started(), services.clock().instant()).toSeconds();
         AvailableCallBridge standby = services.calls().standbyOf(call);

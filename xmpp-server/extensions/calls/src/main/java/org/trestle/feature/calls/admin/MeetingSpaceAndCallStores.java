@@ -13,6 +13,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
+import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The stores behind the commands and the HTTP APIs for spaces and calls. Thread-safe. */
@@ -44,17 +45,22 @@ public record MeetingSpaceAndCallStores(
                 clock);
     }
 
-    /** Returns the one space that an operator's argument identifies by its ID, call ID, URI or name. */
-    public MeetingSpace resolve(String typed) throws ConsoleException {
+    /**
+     * Returns the one space that the first argument identifies by its ID, call ID, URI or name, as the caller may see it. A
+     * hidden call ID identifies none, because the caller could otherwise guess it without a limit.
+     */
+    public MeetingSpace resolve(ConsoleRequest request) throws ConsoleException {
+        String typed = request.argument(0);
         MeetingSpace space = spaces.find(typed);
-        space = space != null ? space : spaces.findByCallId(typed);
+        space = space != null ? space : unlessHidden(spaces.findByCallId(typed), request);
         if (space != null) {
-            return space;
+            return space.shownTo(request.maySeeSecrets());
         }
-        MeetingSpace withUri = spaces.findByUri(typed);
+        MeetingSpace withUri = unlessHidden(spaces.findByUri(typed), request);
         List<MeetingSpace> matches = spaces.list().stream()
-                .filter(each ->
-                        each.equals(withUri) || typed.strip().equalsIgnoreCase(each.get(MeetingSpaceField.NAME)))
+                .map(each -> each.shownTo(request.maySeeSecrets()))
+                .filter(each -> (withUri != null && each.id().equals(withUri.id()))
+                        || typed.strip().equalsIgnoreCase(each.get(MeetingSpaceField.NAME)))
                 .toList();
         if (matches.isEmpty()) {
             throw new ConsoleException(
@@ -67,5 +73,14 @@ public record MeetingSpaceAndCallStores(
                     matches.size() + " spaces are named " + typed + "; use the call ID from \"space list\"");
         }
         return matches.get(0);
+    }
+
+    private static @Nullable MeetingSpace unlessHidden(@Nullable MeetingSpace found, ConsoleRequest request) {
+        String typed = MeetingSpaceField.CALL_ID.normalize(request.argument(0));
+        return found == null
+                        || request.maySeeSecrets()
+                        || MeetingSpace.mask(found.openCallIds(), typed).equals(typed)
+                ? found
+                : null;
     }
 }

@@ -157,7 +157,7 @@ public final class MeetingSpaceCommands {
                 CommandDefinition.transaction(
                         "space add",
                         "<name> " + FIELD_OPTIONS,
-                        "adds a space, and prints its join link; a generated call ID gets a passcode",
+                        "adds a space, and prints its join link; it gets a random passcode unless you give one, or none",
                         FIELDS,
                         MeetingSpaceCommands::add),
                 CommandDefinition.readOnly(
@@ -211,10 +211,7 @@ public final class MeetingSpaceCommands {
             values.put(MeetingSpaceField.URI, uri);
         }
         Generate generate = new Generate(!values.containsKey(MeetingSpaceField.CALL_ID), false);
-        if (generate.callIdIfMissing()) {
-            // Nobody has asked for this call ID, so it must not admit by itself.
-            values.putIfAbsent(MeetingSpaceField.PASSCODE, services.spaces().firstPasscode());
-        }
+        values.putIfAbsent(MeetingSpaceField.PASSCODE, services.spaces().firstPasscode());
         MeetingSpace space =
                 Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate));
         if (!request.batch() && services.calls().hosts().available().isEmpty()) {
@@ -259,6 +256,7 @@ public final class MeetingSpaceCommands {
         int limit = PageOptions.limit(request, Integer.MAX_VALUE, Integer.MAX_VALUE);
         ReadBarrier.await(services.cluster(), request);
         List<MeetingSpace> matches = services.spaces().list().stream()
+                .map(space -> space.shownTo(request.maySeeSecrets()))
                 .filter(space -> search.isEmpty() || matches(space, search))
                 .toList();
         List<SpaceView> page = matches.stream()
@@ -292,11 +290,11 @@ public final class MeetingSpaceCommands {
 
     private SpaceView show(ConsoleRequest request) throws ConsoleException {
         ReadBarrier.await(services.cluster(), request);
-        return view(services.resolve(request.argument(0)), true);
+        return view(services.resolve(request), true);
     }
 
     private SpaceView set(ConsoleRequest request) throws ConsoleException {
-        MeetingSpace space = services.resolve(request.argument(0));
+        MeetingSpace space = services.resolve(request);
         Map<MeetingSpaceField, String> changes = values(request);
         if (changes.isEmpty() && !request.has(NEW_LINK)) {
             throw new ConsoleException("no option says what to change; \"space set --help\" lists them");
@@ -308,7 +306,7 @@ public final class MeetingSpaceCommands {
     }
 
     private Confirmation del(ConsoleRequest request) throws ConsoleException {
-        MeetingSpace space = services.resolve(request.argument(0));
+        MeetingSpace space = services.resolve(request);
         Await.appliedEverywhere(services.cluster(), services.spaces().delete(space.id()));
         return Confirmation.of("space " + space.displayName() + " deleted");
     }

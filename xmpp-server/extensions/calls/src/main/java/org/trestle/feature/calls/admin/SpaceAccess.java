@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.AccessGrant.Kind;
 import org.trestle.admin.capability.NodeContext;
@@ -37,8 +36,8 @@ final class SpaceAccess {
             if (member || store.isOwner(space, jid)) {
                 grants.add(new AccessGrant(
                         Kind.SPACE_LINK,
-                        space.joinId(),
-                        space.displayName() + ": " + credentials(space, byCallId),
+                        space.publicId(),
+                        nameOf(space) + ": " + credentials(space, byCallId),
                         () -> replacer(node).replace(space.id())));
                 grants.addAll(guestsInCall(node, space));
             } else if (space.admitsNonMembers() && !store.isSuspended(space)) {
@@ -47,16 +46,16 @@ final class SpaceAccess {
             if (member) {
                 grants.add(new AccessGrant(
                         Kind.SPACE,
-                        space.joinId(),
-                        space.displayName() + " (member)",
+                        space.publicId(),
+                        nameOf(space) + " (member)",
                         () -> new SpaceAccessEditor(node.cluster(), node.random()).removeMember(space.id(), jid)));
             }
             if (space.isOwnedBy(jid)) {
                 // A personal space keeps its owner, because it is closed only while that account is disabled.
                 grants.add(new AccessGrant(
                         Kind.SPACE,
-                        space.joinId(),
-                        space.displayName(),
+                        space.publicId(),
+                        nameOf(space),
                         space.get(MeetingSpaceField.PERSONAL) != null
                                 ? null
                                 : () -> store.change(
@@ -99,9 +98,12 @@ final class SpaceAccess {
     }
 
     private static boolean lacksPasscode(MeetingSpace space) {
-        return Stream.concat(Stream.of(space), space.accessMethods().stream().map(space::through))
-                .anyMatch(way ->
-                        way.get(MeetingSpaceField.CALL_ID) != null && way.get(MeetingSpaceField.PASSCODE) == null);
+        return !space.openCallIds().isEmpty();
+    }
+
+    /** The role audit can read the grants. */
+    private static String nameOf(MeetingSpace space) {
+        return space.shownTo(false).displayName();
     }
 
     /** The server cannot tell whether one of the guests is the person. */
@@ -117,7 +119,7 @@ final class SpaceAccess {
                 ? List.of()
                 : List.of(new AccessGrant(
                         Kind.RUNNING_CALL,
-                        space.joinId(),
+                        space.publicId(),
                         "guests who stay: " + guests
                                 + "; if the person is one of them, a moderator can remove that guest",
                         null));
@@ -125,7 +127,7 @@ final class SpaceAccess {
 
     private static String named(String label, List<MeetingSpace> spaces, Predicate<MeetingSpace> condition) {
         List<String> ids =
-                spaces.stream().filter(condition).map(MeetingSpace::joinId).toList();
+                spaces.stream().filter(condition).map(SpaceAccess::nameOf).toList();
         return ids.isEmpty() ? "" : "; " + label + " " + NameLists.abbreviate(ids, MAX_NAMED_SPACES);
     }
 }

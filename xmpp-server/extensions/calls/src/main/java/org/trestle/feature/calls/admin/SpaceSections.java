@@ -144,6 +144,7 @@ final class SpaceSections {
                 .withAccess(access -> access.grant("owner", null)
                         .grant("owner-group", null)
                         .grant("admit-users", false)
+                        .secretIf(each -> !each.space().openCallIds().isEmpty())
                         .mayBeReplacedIf(each -> SpaceAccessEditor.mayHaveGeneratedPasscode(each.space())));
     }
 

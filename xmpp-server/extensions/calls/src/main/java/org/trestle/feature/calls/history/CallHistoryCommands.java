@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
@@ -230,7 +231,7 @@ public final class CallHistoryCommands {
                 ? null
                 : isUuid(space)
                         ? space.toLowerCase(Locale.ROOT)
-                        : stores.resolve(space).id();
+                        : stores.resolve(request).id();
         return newest(request, CallHistoryStore.CALLS, id);
     }
 
@@ -277,7 +278,25 @@ public final class CallHistoryCommands {
                     "only the newest " + total + " records are listed; select older ones with --until, or export them");
         }
         return new Page(
-                found.stream().limit(total).skip(offset).limit(limit).toList(), offset, total, warn(request, gaps));
+                found.stream()
+                        .limit(total)
+                        .skip(offset)
+                        .limit(limit)
+                        .map(event -> request.maySeeSecrets() ? event : withoutOpenCallIds(event))
+                        .toList(),
+                offset,
+                total,
+                warn(request, gaps));
+    }
+
+    /** The recorded call ID may have passed to another space since. */
+    private CallEvent withoutOpenCallIds(CallEvent event) {
+        return event.without(Stream.of(
+                        stores.spaces().find(event.space().id()),
+                        stores.spaces().findByCallId(event.space().callId()))
+                .filter(Objects::nonNull)
+                .flatMap(space -> space.openCallIds().stream())
+                .toList());
     }
 
     private ExportedFile export(ConsoleRequest request) throws ConsoleException, IOException {

@@ -164,7 +164,10 @@ public final class JoinRoute implements JsonRoute {
                 return rateLimited(request, number);
             }
             return refuse(
-                    request, number, JoinRejection.CALL, "a link to " + link.id() + " was opened, but " + objection);
+                    request,
+                    number,
+                    JoinRejection.CALL,
+                    "a link to " + loggedId(link.id()) + " was opened, but " + objection);
         }
         guess.refund();
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
@@ -236,12 +239,18 @@ public final class JoinRoute implements JsonRoute {
                 guess.refund();
             }
             String reason = objection != null
-                    ? "the space " + lookup.call() + " exists, but " + objection
+                    ? "the space " + loggedId(lookup.call()) + " exists, but " + objection
                     : answers.isEmpty() && mayBeGuess
                             ? "no space has the call ID " + lookup.call()
                             : JoinRejection.describe(lookup, answers);
             return HttpRoute.now(refuse(request, number, refusal, reason));
         });
+    }
+
+    /** The role audit can read the log, so that must not have a call ID which admits by itself. */
+    private String loggedId(String typed) {
+        MeetingSpace space = admission.find(new JoinCredentials(typed, "", ""));
+        return space == null || space.openCallIds().isEmpty() ? typed : space.publicId();
     }
 
     private CompletionStage<HttpRouteResponse> joinSpace(
@@ -262,7 +271,7 @@ public final class JoinRoute implements JsonRoute {
                     request,
                     number,
                     JoinRejection.of(denied.reason()),
-                    "the space " + space.joinId() + " exists, but " + denied.detail()));
+                    "the space " + space.publicId() + " exists, but " + denied.detail()));
         });
     }
 

@@ -144,4 +144,14 @@ public record CallEvent(
                                 : null,
                         in.available() > 0 && in.readBoolean()));
     }
+
+    /** Returns this event for a reader who may not see these call IDs. */
+    public CallEvent without(List<String> callIds) {
+        Space shown = new Space(
+                space.id(),
+                MeetingSpace.mask(callIds, space.name()),
+                callIds.contains(space.callId()) ? "" : space.callId(),
+                MeetingSpace.mask(callIds, space.tag()));
+        return new CallEvent(type, time, call, shown, bridge, began, peak, participant, interrupted);
+    }
 }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.RegisteredAccount;
@@ -95,6 +96,58 @@ public record MeetingSpace(
      */
     public String joinId() {
         return values.getOrDefault(MeetingSpaceField.CALL_ID, id);
+    }
+
+    /** Returns the call IDs that have no passcode, and therefore admit whoever knows them. */
+    public List<String> openCallIds() {
+        return Stream.concat(Stream.of(this), accessMethods.stream().map(this::through))
+                .filter(way -> way.get(MeetingSpaceField.PASSCODE) == null)
+                .flatMap(way -> Stream.ofNullable(way.get(MeetingSpaceField.CALL_ID)))
+                .toList();
+    }
+
+    /**
+     * Returns this space as a reader may see it. The {@link #openCallIds} are secrets, also where a URI or a name repeats
+     * them. The result still has the passcodes and the links.
+     */
+    public MeetingSpace shownTo(boolean maySeeSecrets) {
+        List<String> hidden = maySeeSecrets ? List.of() : openCallIds();
+        return hidden.isEmpty()
+                ? this
+                : new MeetingSpace(
+                        id,
+                        without(hidden, values),
+                        accessMethods.stream()
+                                .map(method ->
+                                        new AccessMethod(method.id(), without(hidden, method.values()), method.scope()))
+                                .toList(),
+                        members);
+    }
+
+    private static Map<MeetingSpaceField, String> without(List<String> callIds, Map<MeetingSpaceField, String> values) {
+        Map<MeetingSpaceField, String> rest = new HashMap<>(values);
+        rest.computeIfPresent(MeetingSpaceField.CALL_ID, (field, callId) -> callIds.contains(callId) ? null : callId);
+        for (MeetingSpaceField uri : List.of(MeetingSpaceField.URI, MeetingSpaceField.SECONDARY_URI)) {
+            rest.computeIfPresent(uri, (field, text) -> mask(callIds, text).equals(text) ? text : null);
+        }
+        for (MeetingSpaceField prose : List.of(MeetingSpaceField.NAME, MeetingSpaceField.CDR_TAG)) {
+            rest.computeIfPresent(prose, (field, text) -> mask(callIds, text));
+        }
+        return rest;
+    }
+
+    /** Replaces these call IDs in a text with an ellipsis, unless they are a part of a longer number. */
+    public static String mask(List<String> callIds, String text) {
+        String masked = text;
+        for (String callId : callIds) {
+            masked = masked.replaceAll("(?i)(?<![0-9])" + Pattern.quote(callId) + "(?![0-9])", "…");
+        }
+        return masked;
+    }
+
+    /** Returns an identifier for logs and reports, which the role audit can read. It admits nobody by itself. */
+    public String publicId() {
+        return shownTo(false).joinId();
     }
 
     /** Returns whether anyone other than the owner and the members may join. */

@@ -322,7 +322,7 @@ public final class MeetingSpaceStore {
         return values;
     }
 
-    /** Returns a passcode for a new space whose creator has chosen neither a passcode nor a call ID. */
+    /** Returns a passcode for a new space whose creator has neither chosen nor declined one. */
     public String firstPasscode() {
         return digits(FIRST_PASSCODE_DIGITS);
     }
