@@ -45,7 +45,7 @@ final class ReusedAccountNameTest {
         """;
 
     private static final String WITHOUT_ACCOUNTS = """
-        .acme .acme-challenges .auth .floating-addresses .migrations .oidc-link-guard .public-names .restore .staged .store .turn-keys
+        .acme .acme-challenges .auth .floating-addresses .migrations .oidc-link-guard .old-secret-uses .public-names .restore .staged .store .turn-keys
         .turn-relays alarms-told backup-schedule call-event-spaces call-totals call-webhook callbridge-grace callbridge-grants callbridge-handover
         callbridges cluster components components.seen domains draining edge-names edges federation federation-links group-names
         groups guest-policy jitsi jitsi-file-keys jitsi-switches jitsi-tokens join-page-images ldap-sources

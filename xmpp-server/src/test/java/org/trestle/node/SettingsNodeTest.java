@@ -1,13 +1,5 @@
 package org.trestle.node;
 
-import org.trestle.runtime.shell.ConsoleException;
-import org.trestle.runtime.console.ConsoleCommand;
-import org.trestle.runtime.console.ApiCommandCall;
-import org.trestle.net.http.HttpRouteResponse;
-import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
-import org.trestle.auth.callbridge.Secret;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -15,19 +7,27 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.node.BackupTerminal.assertContains;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
+import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
+import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** The parts of the settings file's protection that need the doctor, the HTTP API, rooms or the cluster's CA. */
 @Tag("slow")
@@ -131,7 +131,7 @@ final class SettingsNodeTest extends RunningNodeFixture {
         run("component add irc");
         operator.save("old", "x");
         operator.save("weak", "password");
-        run("callbridge set-secret cb1 --secret-file old");
+        operator.run(node.commands(), "xmpp callbridge set-secret cb1 --secret-file old");
         apply("call-bridges.cb1 { secret.file = old, handover = true }", "");
 
         operator.save("bridge.conf", "call-bridges.cb1.secret.file = weak");
@@ -145,8 +145,39 @@ final class SettingsNodeTest extends RunningNodeFixture {
                 "xmpp component rotate-secret irc --secret-file weak",
                 "settings diff bridge.conf",
                 "settings apply gateway.conf")) {
-            assertContains("is easy to guess", operator.attempt(node.commands(), command).text());
+            assertContains(
+                    "is easy to guess",
+                    operator.attempt(node.commands(), command).text());
         }
+    }
+
+    @Test
+    void aForgottenRotationIsShownAndPruned() throws Exception {
+        operator.save("second", "the second secret");
+        operator.save("third", "the third secret");
+        String first = "call-bridges.cb1.secret.file = secret";
+        String second = "call-bridges.cb1.secret.file = second";
+        apply(first, "");
+        operator.run(node.commands(), "xmpp callbridge rotate-secret cb1 --secret-file second");
+        assertContains("the old secret of cb1 is still valid", doctor());
+        assertContains("keep-old-secret = true", run("trestle settings export"));
+
+        // Neither an outdated file nor a run without --prune ends the rotation.
+        for (Map.Entry<String, String> kept : List.of(Map.entry(first, " --prune"), Map.entry(second, ""))) {
+            operator.save("kept.conf", kept.getKey());
+            assertContains(
+                    "keep-old-secret",
+                    operator.attempt(node.commands(), "settings apply kept.conf" + kept.getValue())
+                            .text());
+            assertContains("Old fingerprint", run("callbridge list"));
+        }
+        apply(second, " --prune");
+        assertFalse(doctor().contains("old secret"));
+
+        // Without the flag, another secret in the file still replaces both at once.
+        run("callbridge rotate-secret cb1");
+        apply("call-bridges.cb1.secret.file = third", "");
+        assertFalse(run("callbridge list").contains("Old fingerprint"));
     }
 
     @Test
@@ -154,7 +185,9 @@ final class SettingsNodeTest extends RunningNodeFixture {
         run("trestle user add watcher audit");
         run("user add sam");
         run("trestle space add Guarded --call-id 730000001");
-        apply("spaces { \"call-id:739999991\" { passcode = null, owner = sam }, a739999992 { call-id = 739999992, passcode = null } }", "");
+        apply(
+                "spaces { \"call-id:739999991\" { passcode = null, owner = \"sam@example.com\" }, a739999992 { call-id = 739999992, passcode = null } }",
+                "");
         post("/api/v1/coSpaces", "callId=739999993&secondaryUri=739999993");
         String space = "/api/v1/coSpaces/" + spaceId("730000001");
         post(space + "/accessMethods", "callId=739999994");

@@ -14,7 +14,7 @@ final class StoredSecretsTest {
     private static final String WITH_HASHES = ".page-sessions invitations invited-accounts of-account.device-passwords";
 
     private static final String WITHOUT_SECRETS = """
-            .acme-challenges .deleted-names .dismissals .floating-addresses .migrations .node-invitation-creators .oidc-link-guard .public-names
+            .acme-challenges .deleted-names .dismissals .floating-addresses .migrations .node-invitation-creators .oidc-link-guard .old-secret-uses .public-names
             .restore .staged .store .turn-relays .turn-revocations .turn-revoked alarms-told archive-senders connector-leases
             call-event-spaces call-events call-totals callbridge-grace callbridge-grants callbridge-handover calls draining federation federation-links
             group-names groups guest-policy jitsi jitsi-switches join-page-images of-account.archive-preferences

@@ -42,7 +42,7 @@ final class UserGrantsTest {
 
     /** The tables that give no user any access. They hold settings, data, live state, or the access of others than users. */
     private static final String WITHOUT_ACCESS = """
-            .acme .acme-challenges .applied-settings .auth .deleted-names .dismissals .floating-addresses .migrations .oidc-link-guard .public-names .restore .staged
+            .acme .acme-challenges .applied-settings .auth .deleted-names .dismissals .floating-addresses .migrations .oidc-link-guard .old-secret-uses .public-names .restore .staged
             .store .turn-keys .turn-relays .turn-revocations .turn-revoked alarms-told archive-senders connector-leases
             backup-schedule bridge-calls callbridge-grace callbridge-grants callbridge-handover callbridges calls cluster components domains draining edge-names edges
             federation federation-links group-names groups guest-policy jitsi jitsi-file-keys jitsi-switches

@@ -65,6 +65,7 @@ public final class TestTables {
                             "of-account.fast-tokens",
                             "of-account.replaced-passwords",
                             ".oidc-link-guard",
+                            ".old-secret-uses",
                             "archive-senders",
                             "of-account.reserved-addresses"));
 

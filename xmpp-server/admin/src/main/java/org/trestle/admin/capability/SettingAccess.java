@@ -20,6 +20,7 @@ public final class SettingAccess<T> {
     private final Set<String> keptIfOmitted = new HashSet<>();
     private final Map<String, OutputFields.Getter<T, Object>> versions = new HashMap<>();
     private final Set<String> neverEmpty = new HashSet<>();
+    private final Map<String, String> prunedBy = new HashMap<>();
     private boolean logins;
     private Predicate<T> disabled = entry -> false;
     private Predicate<T> replaced = entry -> false;
@@ -45,6 +46,12 @@ public final class SettingAccess<T> {
     public SettingAccess<T> revocable(String field, Object closed) {
         keptIfOmitted.add(field);
         return grant(field, closed);
+    }
+
+    /** Lets {@code --prune} close a grant that the file has never managed, if the file states another field of its entry. */
+    public SettingAccess<T> prunedIfStated(String grant, String other) {
+        prunedBy.put(grant, other);
+        return this;
     }
 
     /** Declares a list whose last item cannot be removed, and is reported as remaining access instead. */
@@ -90,6 +97,11 @@ public final class SettingAccess<T> {
     /** Returns null for a field that is no grant. */
     public @Nullable List<String> closedValue(String field) {
         return closedValues.get(field);
+    }
+
+    /** Returns the field whose presence in the file lets {@code --prune} remove what the file omits from this one. */
+    public String prunedBy(String field) {
+        return prunedBy.getOrDefault(field, field);
     }
 
     public boolean isNeverEmpty(String field) {

@@ -291,7 +291,7 @@ public final class SettingsSection<T> {
         return change(on).when(field, true).change(off).when(field, false);
     }
 
-    /** Restricts the latest rule to one value of a field. */
+    /** Restricts the latest rule to one value of a field, or of a {@link #fallback} that is no field. */
     public SettingsSection<T> when(String field, Object value) {
         Rule latest = rules.removeLast();
         rules.add(new Rule(latest.action(), latest.template(), Map.of(field, value.toString())));

@@ -2,6 +2,7 @@ package org.trestle.xmpp.component;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -119,5 +120,46 @@ final class SecretRotationTest {
         assertEquals(List.of(false), users());
         cluster.timers.advance(ConnectorNoteStore.RETENTION);
         assertEquals(List.of(), users());
+    }
+
+    private void checkExpiryAfter(Duration time) throws Exception {
+        cluster.timers.jump(time);
+        for (int i = 0; i < 70; i++) {
+            cluster.timers.advance(Duration.ofSeconds(1));
+            cluster.settle();
+        }
+    }
+
+    @Test
+    void anOldSecretEndsOnlyAfterThirtyDaysWithoutUse() throws Exception {
+        // The rotation is as old as one from an earlier release or from a backup.
+        ComponentSecrets aged = new ComponentSecrets(
+                both.current(),
+                new ComponentSecrets.Old(both.old().secret(), both.old().since().minus(Duration.ofDays(400))));
+        TestCluster.await(bridges.changeSecrets("cb1", both, aged));
+        old.breakConnection();
+        checkExpiryAfter(Duration.ZERO);
+        try (OldSecretExpiry expiry =
+                new OldSecretExpiry(cluster.node(0), bridges, cluster.timers, new SimpleMeterRegistry())) {
+            expiry.start();
+            checkExpiryAfter(Duration.ZERO);
+            checkExpiryAfter(Duration.ofDays(29));
+            assertEquals(aged, bridges.secretsOf("cb1"));
+
+            Peer.attach(
+                            cluster.node(1),
+                            cluster.loop(),
+                            BRIDGE,
+                            both.old().secret().reveal())
+                    .breakConnection();
+            cluster.settle();
+            checkExpiryAfter(Duration.ZERO);
+            checkExpiryAfter(Duration.ofDays(29));
+            assertEquals(aged, bridges.secretsOf("cb1"), "a short connection counts as a use");
+
+            checkExpiryAfter(Duration.ofDays(1));
+            assertEquals(ComponentSecrets.of(both.current()), bridges.secretsOf("cb1"));
+            assertEquals(0, cluster.node(0).tables().size(OldSecretExpiry.TABLE));
+        }
     }
 }

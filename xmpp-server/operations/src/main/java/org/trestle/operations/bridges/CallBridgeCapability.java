@@ -12,6 +12,7 @@ import org.trestle.operations.xmpp.CallBridgeCommands;
 import org.trestle.operations.xmpp.XmppSections;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
+import org.trestle.xmpp.component.OldSecretExpiry;
 import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.policy.SessionBudgets;
 
@@ -31,6 +32,7 @@ public final class CallBridgeCapability {
             .commands(
                     BridgePoolCommands::definitions,
                     node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))
+            .install(node -> node.hooks().add(new UnfinishedRotationCheck(node)))
             .helpAfter("xmpp multi_domain")
             .settings(() -> List.of(XmppSections.callBridges()))
             .table("callbridges", CONFIGURATION)
@@ -46,6 +48,9 @@ public final class CallBridgeCapability {
             .liveTable(
                     "callbridge-drains",
                     "A drain is a step of maintenance. Restoring one that has ended would refuse new calls.")
+            .liveTable(
+                    OldSecretExpiry.TABLE,
+                    "A restored cluster must not count the age of its backup as time in which an old secret was unused.")
             .liveTable("bridge-call-ids", "It keeps the guests of a running call on one host.")
             .liveTable("bridge-health", "It judges the present connection of each instance of a pool.")
             .metric("xmpp.components", "Component connections on this node.")

@@ -152,7 +152,10 @@ final class EntryComparison<T> implements SettingsSection.Draft<T> {
     }
 
     private String textOrFallback(String field) {
-        return stored == null && text(field).isEmpty() ? String.join("", fallback(field)) : text(field);
+        return !section.fields().containsKey(field)
+                        || (stored == null && text(field).isEmpty())
+                ? String.join("", fallback(field))
+                : text(field);
     }
 
     private List<String> fallback(String source) {

@@ -244,7 +244,12 @@ final class EntryMerge<T> {
                 && ((options.pruneManaged() && isManaged(statement))
                         || (owner.prunes()
                                 && !section.sparesItems()
-                                && (isManaged(statement) || declared.values().containsKey(statement.field()))));
+                                && (isManaged(statement) || states(access.prunedBy(statement.field())))));
+    }
+
+    /** A secret that the cluster has replaced does not count, because the file is then out of date. */
+    private boolean states(String field) {
+        return declared.values().containsKey(field) && !revokedSecrets.contains(field);
     }
 
     private boolean isLastItem(Statement statement) {

@@ -22,12 +22,14 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.xmpp.component.OldSecretExpiry;
 import org.trestle.xmpp.component.OldSecretUsers;
 
 /** The commands {@code rotate-secret} and {@code retire-secret}, which call bridges and gateways have alike. */
 public final class SecretRotationCommands {
     private static final String SECRET_FILE = "--secret-file";
     private static final String KEEP_OLD_SECRET = "keep-old-secret";
+    private static final String ROTATES = "rotates";
 
     public enum Kind {
         CALL_BRIDGE("xmpp callbridge", "call bridge"),
@@ -78,15 +80,15 @@ public final class SecretRotationCommands {
     }
 
     /**
-     * Adds the rules that change the secret of a section. The flag is an instruction and no state, so an export
-     * omits it.
+     * Adds the rules that change the secret of a section. An export has the flag during a rotation. Only a file
+     * that states it starts one.
      */
     public static <T> SettingsSection<T> addRules(
             SettingsSection<T> section, Kind kind, Function<T, ComponentSecrets> secrets) {
         return section.field(
                         KEEP_OLD_SECRET,
                         SettingType.FLAG,
-                        entry -> null,
+                        entry -> secrets.apply(entry).old() == null ? null : true,
                         (entry, wanted) -> Boolean.parseBoolean(wanted)
                                 || secrets.apply(entry).old() == null)
                 .check(entry -> {
@@ -97,10 +99,12 @@ public final class SecretRotationCommands {
                     }
                 })
                 .change(kind.group + " rotate-secret <>")
-                .when(KEEP_OLD_SECRET, true)
+                .when(ROTATES, true)
+                .fallback(ROTATES, entry -> String.join("", entry.given(KEEP_OLD_SECRET)))
                 .change(kind.group + " set-secret <>")
                 .change(kind.group + " retire-secret <>")
-                .when(KEEP_OLD_SECRET, false);
+                .when(KEEP_OLD_SECRET, false)
+                .withAccess(access -> access.grant(KEEP_OLD_SECRET, false).prunedIfStated(KEEP_OLD_SECRET, "secret"));
     }
 
     private String nameOf(ConsoleRequest request) throws ConsoleException {
@@ -161,7 +165,8 @@ public final class SecretRotationCommands {
                                         new ComponentSecrets.Old(
                                                 current, node.timers().now()))));
         request.progress("both secrets are valid; give the new one to every instance, and then run \"" + kind.group
-                + " retire-secret " + name + "\"");
+                + " retire-secret " + name + "\". The old one also ends after " + OldSecretExpiry.MAX_UNUSED.toDays()
+                + " days without use");
         return new Rotation(name, given == null ? next.reveal() : null, next.fingerprint(), current.fingerprint());
     }
 

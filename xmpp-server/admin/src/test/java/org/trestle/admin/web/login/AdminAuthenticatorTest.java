@@ -1,7 +1,5 @@
 package org.trestle.admin.web.login;
 
-import org.trestle.auth.accounts.AccountImportExport;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.base.budget.AccessRule;
 import org.trestle.base.budget.HandlerPolicy;
@@ -109,21 +109,29 @@ final class AdminAuthenticatorTest {
 
     @Test
     void aWeakPasswordOpensNothingUntilTheShellHasReplacedIt() throws Exception {
-        for (Map.Entry<String, String> user : Map.of("weak", "qwerty", "strong", "top-secret").entrySet()) {
+        for (Map.Entry<String, String> user :
+                Map.of("weak", "qwerty", "strong", "top-secret").entrySet()) {
             // An import does not rate the passwords, so the promotion cannot refuse them.
             String jid = user.getKey() + "@example.com";
-            await(adminAccounts.accounts.transfer().add(List.of(new AccountImportExport.Entry(jid, user.getValue(), List.of())), false));
+            await(adminAccounts
+                    .accounts
+                    .transfer()
+                    .create(List.of(new AccountImportExport.Entry(jid, user.getValue(), List.of()))));
             await(adminAccounts.accounts.admin(jid, true));
         }
         HttpResponse<String> answer = listener.get("/private", "Authorization", TestAdminAccounts.basic("weak:qwerty"));
         assertEquals(403, answer.statusCode());
         assertTrue(answer.body().contains("xmpp user passwd weak@example.com"), answer.body());
-        assertEquals(403, listener.post("/api/login", "user=weak&password=qwerty").statusCode());
+        assertEquals(
+                403, listener.post("/api/login", "user=weak&password=qwerty").statusCode());
         assertFalse(adminAccounts.accounts.isAdmin("weak@example.com"));
 
         await(adminAccounts.accounts.passwd("weak@example.com", "top-secret"));
         for (String name : List.of("weak", "strong")) {
-            assertEquals(200, listener.post("/api/login", "user=" + name + "&password=top-secret").statusCode());
+            assertEquals(
+                    200,
+                    listener.post("/api/login", "user=" + name + "&password=top-secret")
+                            .statusCode());
             assertTrue(adminAccounts.accounts.isAdmin(name + "@example.com"), name);
         }
     }
