@@ -90,7 +90,7 @@ final class AgreementScenario {
             workload.takeRemovals();
             injected.add(episode.name());
             world.trace(() -> "the episode " + episode + " begins");
-            boolean mustContinue = run(episode, workload.nodeOfBridge());
+            boolean mustContinue = run(episode, workload.nodeOfBridge(), i == 0);
             await(
                     "everybody returns",
                     () -> faults.areOver()
@@ -106,7 +106,7 @@ final class AgreementScenario {
     }
 
     /** Returns whether the call must continue. */
-    private boolean run(Episode episode, SimNode ofBridge) {
+    private boolean run(Episode episode, SimNode ofBridge, boolean isFirst) {
         switch (episode) {
             case NODE_FAULT -> faults.beginSingleFault();
             case RESTART_OF_ITS_NODE -> restart(ofBridge);
@@ -138,10 +138,12 @@ final class AgreementScenario {
                 workload.cutOffBridge(true);
                 world.timers().advance(world.between(5_000, 8_000));
                 ofBridge.restart();
-                world.timers().advance(CallBridges.DEFAULT_GRACE_PERIOD.plusSeconds(45));
-                if (workload.isAnybodyInside()) {
+                // Twice the length of this outage, and of one in the previous episode, is added to the grace period.
+                Duration limit = CallBridges.DEFAULT_GRACE_PERIOD.plusSeconds(isFirst ? 45 : 200);
+                if (!world.timers().advanceUntil(() -> !workload.isAnybodyInside(), limit)) {
                     world.fail("GraceRule: a user is still in the call after the grace period");
                 }
+                world.timers().advance(world.between(0, 10_000));
                 workload.cutOffBridge(false);
                 return false;
             }
