@@ -459,9 +459,14 @@ final class ReleasedDataIT {
     }
 
     @Test
-    @Tag("selection")
     void featureLevelTwelve() throws Exception {
         opensTheDataWithPools("3ddceef5", "3f65c32b6882", this::hasTheSettingsOfLevelTwelve);
+    }
+
+    @Test
+    @Tag("selection")
+    void featureLevelThirteen() throws Exception {
+        opensTheDataWithPools("35189b70", "224037015bbd", this::hasTheSettingsOfLevelThirteen);
     }
 
     private interface SettingsCheck {
@@ -505,11 +510,21 @@ final class ReleasedDataIT {
 
     /** This is the first release whose backups have the rooms of pools. */
     @Test
-    @Tag("selection")
     void theBackupOfFeatureLevelTwelveIsRestored() throws Exception {
         NodeProcess node = restore("data-3ddceef5.tar.gz", "released-1.6.bak");
         new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
         hasTheSettingsOfLevelTwelve(node);
+        prunesWhatTheReleasedRecordManages();
+        theRecordedRoomWaitsForItsHome(node);
+    }
+
+    /** This is the first release whose backups are compressed. */
+    @Test
+    @Tag("selection")
+    void theBackupOfFeatureLevelThirteenIsRestored() throws Exception {
+        NodeProcess node = restore("data-35189b70.tar.gz", "released-1.7.bak");
+        new ReleasedStoreContent(directory, node).assertCompleteOn(node, secret("bob@"));
+        hasTheSettingsOfLevelThirteen(node);
         prunesWhatTheReleasedRecordManages();
         theRecordedRoomWaitsForItsHome(node);
     }
@@ -663,6 +678,21 @@ final class ReleasedDataIT {
         hasThePool(node, "cb6", "");
     }
 
+    private void hasTheSettingsOfLevelThirteen(NodeProcess node) throws Exception {
+        hasTheGroupsAndPolicies(node, "RsfnrSFZ6BU2h1BJNOL8OA", "R2fp11jmJtZU7vBgAb1", "member");
+        hasTheGuestAndCallSettings(node, "SwzKe42l4WtKx_mFwT4HWg");
+        hasTheEntriesOfTheSettingsFile(node);
+        hasTheEntriesOfTheManagedFile(node);
+        assertOutputContains(node, "xmpp component list", "irc.test", "5F-96", "rooms.sms.trestle.test", "B4-BF");
+        hasThePool(node, "cb7", "handover = true[^}]*");
+        hasThePool(node, "cb6", "");
+        for (String age : List.of("old", "new")) {
+            InetSocketAddress port = new InetSocketAddress(node.address(), node.componentPort());
+            TestComponent.connect(port, "cb4.trestle.test", age + "-secret-of-the-fourth-bridge")
+                    .close();
+        }
+    }
+
     /** @param otherOptions a pattern for the options that precede {@code pool} in an export */
     private void hasThePool(NodeProcess node, String name, String otherOptions) throws IOException {
         assertOutputContains(
@@ -708,13 +738,19 @@ final class ReleasedDataIT {
 
     private void hasTheGroupsAndPolicies(NodeProcess node, String spaceSecret, String componentSecret)
             throws Exception {
+        hasTheGroupsAndPolicies(node, spaceSecret, componentSecret, "owner");
+    }
+
+    /** @param affiliation that of the group's members in its room */
+    private void hasTheGroupsAndPolicies(
+            NodeProcess node, String spaceSecret, String componentSecret, String affiliation) throws Exception {
         assertOutputContains(
                 node,
                 "xmpp group show Sales",
                 "Vertrieb-Süd",
                 "alice@trestle.test",
                 "carol@trestle.test",
-                "sales@conference.trestle.test (owner)");
+                "sales@conference.trestle.test (" + affiliation + ")");
         assertOutputContains(node, "xmpp component list", "sms.trestle.test", "roster upload");
         assertOutputContains(node, "xmpp invite policy --json", "\"policy\":\"users\"");
         assertOutputContains(node, "xmpp spam strangers --json", "\"allowed\":\"local\"");
@@ -732,7 +768,8 @@ final class ReleasedDataIT {
                     alice.ask(
                             "get",
                             "sales@conference.trestle.test",
-                            "<query xmlns='http://jabber.org/protocol/muc#admin'><item affiliation='owner'/></query>"),
+                            "<query xmlns='http://jabber.org/protocol/muc#admin'><item affiliation='" + affiliation
+                                    + "'/></query>"),
                     "carol@trestle.test");
         }
     }
