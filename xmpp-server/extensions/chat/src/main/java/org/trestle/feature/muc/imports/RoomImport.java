@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.domains.MucServiceDomains;
 import org.trestle.feature.groups.GroupImportExport;
@@ -50,6 +51,7 @@ public final class RoomImport {
     private final boolean dryRun;
     private final boolean ignoreUnknown;
     private final GroupImportExport groups;
+    private final Predicate<String> isLasting;
 
     /** The imported rooms by address. Their affiliations are not kept here. */
     private final Map<BareJid, Room> rooms = new HashMap<>();
@@ -69,6 +71,7 @@ public final class RoomImport {
         this.dryRun = dryRun;
         this.ignoreUnknown = ignoreUnknown;
         this.groups = node.groups();
+        this.isLasting = jid -> !node.accounts().isTemporary(jid);
     }
 
     public void add(ImportedRoom imported) throws ConsoleException {
@@ -185,7 +188,9 @@ public final class RoomImport {
         Map<Jid, String> nicknames = byJid(imported, "the nickname", imported.nicknames());
         Map<Jid, String> banReasons = byJid(imported, "the reason for the ban", imported.banReasons());
         if (!dryRun
-                && !Await.done(transfer.create(imported.address(), room, nicknames, banReasons), Await.CHANGE_TIMEOUT)
+                && !Await.done(
+                                transfer.create(imported.address(), room, isLasting, nicknames, banReasons),
+                                Await.CHANGE_TIMEOUT)
                         .applied()) {
             throw new IllegalArgumentException("a user has just created a room at " + imported.address());
         }

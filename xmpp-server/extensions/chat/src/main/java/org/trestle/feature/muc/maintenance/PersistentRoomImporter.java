@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountIdentity;
@@ -26,6 +27,7 @@ import org.trestle.feature.muc.occupantid.OccupantIds;
 import org.trestle.feature.muc.store.BanReasonStore;
 import org.trestle.feature.muc.store.ReservedNicknames;
 import org.trestle.feature.muc.store.RoomArchive;
+import org.trestle.feature.muc.store.RoomMemoryQuotaCalculator;
 import org.trestle.feature.muc.store.RoomStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.FullJid;
@@ -89,10 +91,24 @@ public final class PersistentRoomImporter {
                 .withArchive(archived);
     }
 
-    /** Stores a room unless its address is in use. The room counts against the memory quota of its first owner. */
+    /**
+     * Stores a room unless its address is in use. It is always given a creator, because {@link RoomCleanup} otherwise takes a room
+     * without an owner for that of an anonymous user, and deletes it. The creator is the first owner that matches
+     * {@code mayCreate}, or else the room itself.
+     */
     public CompletionStage<Tables.Outcome> create(
-            BareJid address, Room room, Map<Jid, String> nicknames, Map<Jid, String> banReasons) {
+            BareJid address,
+            Room room,
+            Predicate<String> mayCreate,
+            Map<Jid, String> nicknames,
+            Map<Jid, String> banReasons) {
         Change.Builder change = Change.of().put(RoomStore.ROOMS, address.toString(), room.encode(), Change.ABSENT);
+        Jid creator = room.affiliations().entrySet().stream()
+                .filter(each -> each.getValue() == Affiliation.OWNER && mayCreate.test(each.getKey()))
+                .map(each -> Jid.of(each.getKey()))
+                .findFirst()
+                .orElse(address);
+        RoomMemoryQuotaCalculator.setCreator(change, address, creator);
         nicknames.forEach((user, nickname) -> reserved.reserve(change, address, user, nickname));
         banReasons.forEach((user, reason) -> reasons.set(change, address, user.toString(), reason));
         return tables.commit(change.build());
