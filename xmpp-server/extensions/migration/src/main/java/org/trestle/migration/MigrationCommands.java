@@ -78,7 +78,8 @@ public final class MigrationCommands {
         begin();
         try (Importer importer = new Importer(
                 services, report, new ImportMemory(importMemoryBytes), dryRun, request.has("--ignore-unknown"))) {
-            ImportSource source = ImportFormats.detect(new InputFiles(request.terminal()), request.argument(0), domain);
+            ImportSource source = ImportFormats.detect(
+                    new InputFiles(request.terminal(), importMemoryBytes / 2), request.argument(0), domain);
             try {
                 importer.run(source);
             } catch (ConsoleException failed) {

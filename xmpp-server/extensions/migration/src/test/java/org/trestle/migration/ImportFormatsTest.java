@@ -127,7 +127,7 @@ final class ImportFormatsTest {
                     }
                     return null;
                 });
-        ImportSource source = ImportFormats.detect(new InputFiles(terminal()), name, "example.com");
+        ImportSource source = ImportFormats.detect(new InputFiles(terminal(), 8 << 20), name, "example.com");
         source.readOwners(sink);
         source.readData(sink);
         return calls;

@@ -63,7 +63,7 @@ public final class ElementReader {
     }
 
     static Token.Child tokenize(String text) {
-        Tokenizer tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
+        Tokenizer tokenizer = new Tokenizer(XmlLimits.STORED);
         tokenizer.append("<stream>".getBytes(StandardCharsets.UTF_8));
         tokenizer.append(text.getBytes(StandardCharsets.UTF_8));
         tokenizer.next();

@@ -20,6 +20,12 @@ public record XmlLimits(
     /** The limits for authenticated peers. */
     public static final XmlLimits AFTER_AUTHENTICATION = new XmlLimits(256 * 1024, 100, 64, 256, 128, 1024);
 
+    /**
+     * The limits for XML that a server has accepted earlier. They allow what a node can be configured to accept and can store,
+     * and what the server adds to a stanza.
+     */
+    static final XmlLimits STORED = new XmlLimits(512 * 1024, 1_008, 1_008, 256, 1_008, 100_032);
+
     public XmlLimits {
         if (maxBytes < 1024
                 || maxDepth < 2

@@ -14,6 +14,7 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.OutboundGate;
+import org.trestle.base.io.XmlParserLimits;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -49,6 +50,10 @@ final class S3ClientFactory {
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(12);
     private static final int MAX_ATTEMPTS = 4;
     private static final ScheduledThreadPoolExecutor TIMEOUTS = timeouts();
+
+    static {
+        XmlParserLimits.setForLibraries(); // The SDK reads the responses with the JDK's parser.
+    }
 
     private S3ClientFactory() {}
 

@@ -24,9 +24,16 @@ public final class InputFiles {
     private static final byte[] GZIP_MAGIC = {0x1f, (byte) 0x8b};
 
     private final Terminal terminal;
+    private final long maxNameBytes;
 
-    public InputFiles(Terminal terminal) {
+    /** @param maxNameBytes the heap in which the parser of one XML file may remember names */
+    public InputFiles(Terminal terminal, long maxNameBytes) {
         this.terminal = terminal;
+        this.maxNameBytes = maxNameBytes;
+    }
+
+    public long maxNameBytes() {
+        return maxNameBytes;
     }
 
     /** Opens a file, decompresses it if it is in gzip format, and converts UTF-16 and UTF-32 to UTF-8. */

@@ -160,7 +160,7 @@ public final class Xep0227Source implements ImportSource {
 
         private void file(String name, @Nullable String host, int includes) throws IOException, ConsoleException {
             opened.add(name);
-            try (XmlFile file = new XmlFile(name, files.openText(name))) {
+            try (XmlFile file = new XmlFile(name, files.openText(name), files.maxNameBytes())) {
                 while (file.nextChild(0)) {
                     if (!file.tag().namespace().equals(NAMESPACE)) {
                         throw file.damaged("the root element is not in the namespace " + NAMESPACE + " of XEP-0227");

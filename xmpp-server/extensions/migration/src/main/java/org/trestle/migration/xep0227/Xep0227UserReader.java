@@ -26,6 +26,11 @@ final class Xep0227UserReader {
     private static final String PUBSUB_OWNER = PUBSUB + "#owner";
     private static final String PRIVACY = "jabber:iq:privacy";
 
+    /** A profile has at most 16 MiB by default, and its XML is larger than its stored form. */
+    private static final int MAX_NODES_CHARS = 32 << 20;
+
+    private static final int NODE_PART_OVERHEAD_CHARS = 512;
+
     private interface RecordHandler {
         void accept(TrackedElement element) throws ConsoleException;
     }
@@ -79,7 +84,7 @@ final class Xep0227UserReader {
                 case Xep0227Source.ARCHIVE + " archive" -> children(this::archivedMessage);
                 case ImportXmlElements.MAM + " prefs" ->
                     record(preferences -> sink.archivePreferences(account, preferences.whole()));
-                case PUBSUB_OWNER + " pubsub" -> record(this::nodes);
+                case PUBSUB_OWNER + " pubsub" -> nodes();
                 case PUBSUB + " pubsub" -> items();
                 default ->
                     sink.skipped(
@@ -172,17 +177,20 @@ final class Xep0227UserReader {
         }
     }
 
-    private void nodes(TrackedElement owner) throws ConsoleException {
+    /** Reads the parts of the nodes one by one, because those of an account at its limits exceed the size of a record. */
+    private void nodes() throws IOException, ConsoleException {
         Map<String, ImportedPepNode> nodes = new LinkedHashMap<>();
-        for (TrackedElement part : owner.children()) {
-            sink.attempt(
-                    () -> "a PEP node of " + account,
-                    () -> readNodePart(
-                            part,
-                            nodes.computeIfAbsent(
-                                    part.required("node"),
-                                    name -> new ImportedPepNode(
-                                            name, new HashMap<>(), new HashMap<>(), new ArrayList<>()))));
+        long chars = 0;
+        for (int owner = file.depth(); file.nextChild(owner); ) {
+            record(part -> readNodePart(
+                    part,
+                    nodes.computeIfAbsent(
+                            part.required("node"),
+                            name -> new ImportedPepNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>()))));
+            chars += NODE_PART_OVERHEAD_CHARS + file.elementChars();
+            if (chars > MAX_NODES_CHARS) {
+                throw file.damaged("the PEP nodes of one user are larger than " + (MAX_NODES_CHARS >> 20) + " MiB");
+            }
         }
         for (ImportedPepNode node : nodes.values()) {
             sink.attempt(() -> "the node " + node.name() + " of " + account, () -> sink.pepNode(account, node));

@@ -16,6 +16,7 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.io.XmlParserLimits;
 import org.trestle.migration.source.DamagedInputException;
 import org.trestle.migration.source.RecordLimitedInput;
 import org.trestle.protocol.xml.Attribute;
@@ -25,18 +26,13 @@ import org.trestle.protocol.xml.Text;
 
 /** Walks through an XML file of any size, and builds a tree only of the elements that the caller asks for. */
 final class XmlFile implements Closeable {
-    private static final int MAX_DEPTH = 128;
+    private static final int MAX_DEPTH = XmlParserLimits.MAX_DEPTH;
     private static final int MAX_ELEMENT_CHARS = 4 << 20;
 
-    /**
-     * The fixed cost, in characters, that each XML parser event adds to the size of a record, which is limited.
-     */
+    /** The fixed cost, in characters, that each element, attribute and text adds to the size of a record, which is limited. */
     private static final int ELEMENT_OVERHEAD_CHARS = 32;
 
     private static final String TOO_LARGE = "one record is larger than 4 MiB";
-
-    /** The parser remembers every distinct name and namespace until the end of the file. */
-    private static final int MAX_NAME_BYTES = 8 << 20;
 
     private static final int NAME_OVERHEAD_BYTES = 128;
 
@@ -44,20 +40,20 @@ final class XmlFile implements Closeable {
     private final RecordLimitedInput in;
     private final Set<String> names = new HashSet<>();
     private final XMLStreamReader reader;
+    private final long maxNameBytes;
     private int depth;
     private long elementChars;
     private long nameBytes;
 
-    XmlFile(String name, TextDecoder.Input file) throws IOException {
+    /** @param maxNameBytes the heap for names and namespaces, which the parser remembers until the end of the file */
+    XmlFile(String name, TextDecoder.Input file, long maxNameBytes) throws IOException {
+        this.maxNameBytes = maxNameBytes;
         this.name = name;
         this.in = new RecordLimitedInput(file.bytes(), MAX_ELEMENT_CHARS);
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-        // Disable the JDK's entity size limits. They also count predefined entities such as &amp;, of which a large
-        // archive has millions.
-        factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
-        factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
+        XmlParserLimits.PROPERTIES.forEach(factory::setProperty);
         try {
             // Programs that convert a file leave its declaration unchanged, so a byte order mark overrides it.
             this.reader = file.isMarked()
@@ -126,8 +122,9 @@ final class XmlFile implements Closeable {
     private void countName(@Nullable String xmlName) throws DamagedInputException {
         if (xmlName != null && names.add(xmlName)) {
             nameBytes += NAME_OVERHEAD_BYTES + 4L * xmlName.length();
-            if (nameBytes > MAX_NAME_BYTES) {
-                throw damaged("the file has too many different names of elements, attributes and namespaces");
+            if (nameBytes > maxNameBytes) {
+                throw damaged("the file has too many different names of elements, attributes and namespaces; "
+                        + "import it on a node with a larger heap");
             }
         }
     }
@@ -157,17 +154,23 @@ final class XmlFile implements Closeable {
         return subtree();
     }
 
+    /** Returns the size with which the last {@link #element} has counted against the limit of a record. */
+    long elementChars() {
+        return elementChars;
+    }
+
     private Element subtree() throws IOException {
         Element tag = tag();
+        elementChars += ELEMENT_OVERHEAD_CHARS;
         List<ElementContent> content = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         while (true) {
             int event = next();
             if (event == XMLStreamConstants.CHARACTERS || event == XMLStreamConstants.CDATA) {
+                // The parser reports each entity as a text of its own.
+                elementChars += reader.getTextLength() + (text.isEmpty() ? ELEMENT_OVERHEAD_CHARS : 0);
                 text.append(reader.getText());
-                elementChars += reader.getTextLength();
             }
-            elementChars += ELEMENT_OVERHEAD_CHARS;
             if (elementChars > MAX_ELEMENT_CHARS) {
                 throw damaged(TOO_LARGE);
             }
