@@ -89,6 +89,7 @@ public final class DevicePasswordStore {
                 .sorted(Comparator.comparingLong(Row::version))
                 .map(DevicePasswordStore::decode)
                 .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(DevicePassword::created)) // Restored rows share their version.
                 .toList();
     }
 

@@ -118,6 +118,11 @@ public interface BackupSection {
         return Set.of();
     }
 
+    /** Sorts IDs of messages as the account's archive does. Returns none unless this section has all these messages. */
+    default List<String> inArchiveOrder(String account, List<String> ids) throws ConsoleException {
+        return List.of();
+    }
+
     /**
      * Deletes this section's data for a room that a rollback has removed. Accounts need no such method, because the
      * normal cleanup after an account deletion removes their data.

@@ -18,7 +18,9 @@ final class BackupReader {
     private final InputStream decrypted;
     private final DataInputStream in;
     private final BackupManifest contents;
+    private final boolean hasTableFlags;
     private String table = "";
+    private boolean hasVersions;
     private boolean hasSections;
     private boolean inSection;
 
@@ -26,22 +28,33 @@ final class BackupReader {
         try {
             InputStream plain = new DecryptingInputStream(from, cipher);
             int version = new DataInputStream(plain).readUnsignedByte();
-            if (version > BackupWriter.COMPRESSED_FORMAT.version()) {
+            if (version > BackupWriter.FORMAT_WITH_VERSIONS.version()) {
                 throw new UnusableFileException(
                         "it was written by a newer version of Trestle; use that version or a later one");
             }
             hasSections = version >= BackupWriter.FORMAT_WITH_SECTIONS.version();
+            hasTableFlags = version >= BackupWriter.FORMAT_WITH_VERSIONS.version();
             decrypted = plain;
             in = new DataInputStream(new BufferedInputStream(
-                    version == BackupWriter.COMPRESSED_FORMAT.version()
+                    version >= BackupWriter.COMPRESSED_FORMAT.version()
                             ? new InflaterInputStream(plain, new Inflater(), BackupCipher.BLOCK_BYTES)
                             : plain,
                     BackupCipher.BLOCK_BYTES));
             contents = BackupManifest.read(in);
-            table = in.readUTF();
+            startTable();
         } catch (EOFException failure) {
             throw truncated();
         }
+    }
+
+    private void startTable() throws IOException {
+        table = in.readUTF();
+        hasVersions = hasTableFlags && !table.isEmpty() && in.readBoolean();
+    }
+
+    /** Returns whether the backup has the versions of the rows whose order matters. */
+    boolean hasRowOrder() {
+        return hasTableFlags;
     }
 
     private static UnusableFileException truncated() {
@@ -58,16 +71,16 @@ final class BackupReader {
     }
 
     /**
-     * Returns the next row of the current table in key order. At the end of the table, it returns null and advances
-     * {@link #table}.
+     * Returns the next row of the current table in key order, with the version 0 unless the backup has it. At the end of the
+     * table, it returns null and advances {@link #table}.
      */
     @Nullable
     Row next() throws IOException {
         try {
             if (in.readBoolean()) {
-                return new Row(table, in.readUTF(), VersionedEncoding.bytes(in), 0);
+                return new Row(table, in.readUTF(), VersionedEncoding.bytes(in), hasVersions ? in.readLong() : 0);
             }
-            table = in.readUTF();
+            startTable();
             if (table.isEmpty() && !hasSections) {
                 requireEnd();
             }

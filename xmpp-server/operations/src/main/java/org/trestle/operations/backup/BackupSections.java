@@ -106,6 +106,14 @@ final class BackupSections {
         return deleted;
     }
 
+    List<String> inArchiveOrder(String account, List<String> ids) throws ConsoleException {
+        List<String> sorted = new ArrayList<>();
+        for (BackupSection section : sections) {
+            sorted.addAll(section.inArchiveOrder(account, ids));
+        }
+        return sorted;
+    }
+
     void deleteRoom(String room) throws ConsoleException {
         for (BackupSection section : sections) {
             section.deleteRoom(room);

@@ -23,7 +23,8 @@ import org.trestle.runtime.shell.ConsoleException;
 /**
  * Writes a backup row by row, holding at most one block in memory.
  *
- * <p>The first byte is the format version. In version 3, everything after it is one zlib stream (RFC 1950).
+ * <p>The first byte is the format version. From version 3 on, everything after it is one zlib stream (RFC 1950). From
+ * version 4 on, the name of each table is followed by a flag that says whether its rows have their versions.
  *
  * <p>The members and the tables come first. From version 2 on, three sections follow. {@code storedRecords} has the profiles, and then the
  * archived messages with their IDs, once for each archive. {@code uploadedFiles} has each file in pieces of 512 KiB, which start again if a
@@ -37,7 +38,10 @@ final class BackupWriter {
     /** The format of uncompressed backups. It is only read. */
     static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
 
+    /** The format of backups that lack the order of rows. It is only read. */
     static final VersionedEncoding COMPRESSED_FORMAT = new VersionedEncoding(3);
+
+    static final VersionedEncoding FORMAT_WITH_VERSIONS = new VersionedEncoding(4);
 
     /** The name of the last section, whose entries describe the items that the backup lacks. It is absent if there are none. */
     static final String MISSING_ITEMS = "missingItems";
@@ -58,7 +62,7 @@ final class BackupWriter {
             List<String> absent)
             throws IOException, ConsoleException {
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
-        encrypted.write(COMPRESSED_FORMAT.version());
+        encrypted.write(FORMAT_WITH_VERSIONS.version());
         try (Deflater deflater = new Deflater(Deflater.BEST_SPEED)) {
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(
                     new DeflaterOutputStream(encrypted, deflater, BackupCipher.BLOCK_BYTES), BackupCipher.BLOCK_BYTES));
@@ -140,12 +144,17 @@ final class BackupWriter {
     }
 
     private static void rows(DataOutputStream out, String table, Iterator<Row> rows) throws IOException {
+        boolean hasVersions = RowOrderRestorer.TABLES.contains(table);
         out.writeUTF(table);
+        out.writeBoolean(hasVersions);
         while (rows.hasNext()) {
             Row row = rows.next();
             out.writeBoolean(true);
             out.writeUTF(row.key());
             VersionedEncoding.bytes(out, row.value());
+            if (hasVersions) {
+                out.writeLong(row.version());
+            }
         }
         out.writeBoolean(false);
     }

@@ -374,7 +374,9 @@ final class RestoreProcedure {
                 TableRestorer.restore(cluster.tables(), file);
                 record(file, Stage.STORED_DATA);
             }
-            return sections.restore(file, owner -> !ended.contains(owner));
+            List<String> missing = sections.restore(file, owner -> !ended.contains(owner));
+            TableRestorer.restoreOrder(cluster.tables(), file, 0, sections::inArchiveOrder);
+            return missing;
         } catch (ConsoleException failure) {
             throw BackupFile.unfinished("restore", failure);
         }

@@ -81,6 +81,7 @@ final class TableRestorer {
     private void apply() throws ConsoleException, IOException {
         boolean running = rollbackTime != null;
         boolean tracksDeletions = true;
+        long earlierIndex = tables.image().index();
         for (int round = 0; round < MAX_PASSES; round++) {
             TablesSnapshot now = tables.image();
             ChunkedTableChange change = new ChunkedTableChange(tables, running, precondition);
@@ -116,6 +117,9 @@ final class TableRestorer {
             }
             differences.restoreOccupiedRooms(tables);
         }
+        if (running) {
+            restoreOrder(tables, file, earlierIndex, RowOrderRestorer.ArchiveOrder.UNKNOWN);
+        }
         if (!tracksDeletions) {
             // Make the one-time cleanup of references to deleted accounts run again, by deleting the marker that
             // records its completion. The backup comes from an earlier release, so its rooms may contain such
@@ -126,6 +130,15 @@ final class TableRestorer {
                             .build()),
                     Await.CHANGE_TIMEOUT);
         }
+    }
+
+    /** Restores the order of the rows that were written after {@code earlierIndex}. A restore does this after the archives. */
+    static void restoreOrder(Tables tables, BackupFile file, long earlierIndex, RowOrderRestorer.ArchiveOrder archives)
+            throws ConsoleException, IOException {
+        file.read(backup -> {
+            new RowOrderRestorer(tables, earlierIndex, archives).restore(backup);
+            return true;
+        });
     }
 
     /** Keeps a saved account from overwriting another account of the same name, whose data it would inherit. */

@@ -7,11 +7,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.error.ErrorCategory;
+import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.StateOnDisk;
@@ -23,7 +25,10 @@ import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveIdentifier;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
+import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.StoreDecoder;
@@ -305,6 +310,28 @@ public final class StoreBackup implements BackupSection {
     public Set<String> deletedSince(Instant time, Set<String> accounts) throws ConsoleException {
         return await(store.locally(
                 copy -> copy.completeEngine().exporter().deletedSince(time.toEpochMilli(), accounts), Set.of()));
+    }
+
+    @Override
+    public List<String> inArchiveOrder(String account, List<String> ids) throws ConsoleException {
+        List<String> sorted = new ArrayList<>();
+        ArchiveQuery.Builder query =
+                ArchiveQuery.of(ArchiveIdentifier.messagesOf(account)).ids(ids).max(ids.size());
+        // A page is also limited in bytes.
+        while (sorted.size() < ids.size()) {
+            List<ArchiveRecord> page = await(store.query(query.build())
+                    .thenApply(ArchivePage::records)
+                    .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof StoreException refused
+                                    && refused.reason() == StoreException.Reason.NOT_FOUND
+                            ? CompletableFuture.completedFuture(List.of())
+                            : CompletableFuture.failedFuture(failure)));
+            if (page.isEmpty()) {
+                return List.of();
+            }
+            page.forEach(record -> sorted.add(record.id()));
+            query.pageAfter(sorted.getLast());
+        }
+        return sorted;
     }
 
     static <T> T await(CompletionStage<T> stage) throws ConsoleException {

@@ -62,12 +62,16 @@ public final class TestBackup {
 
     /** Returns a backup as earlier releases wrote it, with temporary rooms and occupants. */
     public static TestBackup withLiveRooms(Tables tables) throws IOException {
+        return inFirstFormat(tables, List.of("users", "room-events", "room-occupants", "rooms"));
+    }
+
+    static TestBackup inFirstFormat(Tables tables, List<String> names) throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         EncryptingOutputStream encrypted =
                 new EncryptingOutputStream(file, BackupCipher.of(PASSPHRASE, new SecureRandom()));
         BackupWriter.FORMAT.write(encrypted, out -> {
             CONTENTS.write(out);
-            for (String table : List.of("users", "room-events", "room-occupants", "rooms")) {
+            for (String table : names) {
                 out.writeUTF(table);
                 for (Row row : tables.rows(table)) {
                     out.writeBoolean(true);
@@ -87,12 +91,16 @@ public final class TestBackup {
         return file.clone();
     }
 
+    BackupReader open() throws IOException {
+        ByteArrayInputStream in = new ByteArrayInputStream(file);
+        return new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE));
+    }
+
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */
     public int apply(Tables tables, boolean running) throws IOException, ConsoleException {
-        ByteArrayInputStream in = new ByteArrayInputStream(file);
         ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
         BackupDiff differences = new BackupDiff(tables.image(), running, account -> false, change::add);
-        differences.find(new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE)));
+        differences.find(open());
         if (change.total() > 0) {
             change.commit();
         }

@@ -2,6 +2,7 @@ package org.trestle.feature.muc.maintenance;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -32,6 +33,13 @@ import org.trestle.feature.muc.store.RoomUpdate;
 public final class RoomBackup {
     /** The table with one row for each room. */
     public static final String ROOMS = RoomStore.ROOMS;
+
+    /** The table with the messages that a room sends on joining. */
+    public static final String HISTORY = RoomStore.EVENTS;
+
+    /** The order in which a room sends the rows of {@link #HISTORY}. */
+    public static final Comparator<Row> HISTORY_ORDER = Comparator.comparingLong(Row::version)
+            .thenComparingLong(row -> HistoryEntry.decode(row.value()).message().at());
 
     private final Map<String, Row> savedRooms = new HashMap<>();
     private final Map<String, List<Row>> savedDetails = new HashMap<>();
@@ -105,7 +113,8 @@ public final class RoomBackup {
         return slash < 0 ? row.key() : row.key().substring(0, slash);
     }
 
-    private static boolean isTransient(Row row) {
+    /** Whether the row holds the latest events of a room, and no message of its history. */
+    public static boolean isTransient(Row row) {
         return row.table().equals(RoomStore.EVENTS) && row.key().endsWith("/" + RoomStore.TRANSIENT_SUFFIX);
     }
 
@@ -207,7 +216,7 @@ public final class RoomBackup {
      * Removes the sender's session from a history row that is being restored. Nodes treat every write of a history row
      * as a new message. Without a session, the restored message is neither broadcast again nor bounced.
      */
-    private static byte[] withoutSession(byte[] historyRow) {
+    public static byte[] withoutSession(byte[] historyRow) {
         return HistoryEntry.decode(historyRow).withoutSession().encode();
     }
 
