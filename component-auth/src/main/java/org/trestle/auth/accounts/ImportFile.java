@@ -59,7 +59,10 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         for (CsvRow row : rows) {
             if (heading != null && row.line() < heading.line()) {
                 if (row.fields().size() > 1 && isServed(row.field(columns.address()), domains)) {
-                    errors.add(new LineError(row.line(), "it is above the heading in line " + heading.line()));
+                    errors.add(new LineError(
+                            row.line(),
+                            jid(row.field(columns.address())),
+                            "it is above the heading in line " + heading.line()));
                 }
             } else if (!columns.isHeading(row)) {
                 try {
@@ -71,7 +74,10 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
                     }
                     entries.add(account);
                 } catch (IllegalArgumentException invalidField) {
-                    errors.add(new LineError(row.line(), String.valueOf(invalidField.getMessage())));
+                    errors.add(new LineError(
+                            row.line(),
+                            shownAddress(row, columns, domains),
+                            String.valueOf(invalidField.getMessage())));
                 }
             }
         }
@@ -90,7 +96,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
             if (reason == null) {
                 accepted.add(entry);
             } else {
-                errors.add(new LineError(entry.line(), reason));
+                errors.add(new LineError(entry.line(), entry.jid(), reason));
             }
         }
         errors.sort(Comparator.comparingInt(LineError::line));
@@ -121,7 +127,8 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
             Action action = !exists.test(entry.jid()) ? Action.ADD : passwords ? Action.UPDATE : Action.UNCHANGED;
             rows.add(new RowAction(entry.line(), action, entry.jid(), null));
         }
-        invalidLines.forEach(error -> rows.add(new RowAction(error.line(), Action.REFUSE, null, error.reason())));
+        invalidLines.forEach(
+                error -> rows.add(new RowAction(error.line(), Action.REFUSE, error.jid(), error.reason())));
         rows.sort(Comparator.comparingInt(RowAction::line));
         CsvRow heading = columns.heading();
         return new ImportPreview(
@@ -150,7 +157,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         CsvRow heading = columns.heading();
         int named = heading == null ? 2 : heading.fields().size();
         int fields = row.fields().size();
-        if (fields < 2 || (named == 2 && fields > 2)) {
+        if (row.width() < 2 || (named == 2 && fields > 2)) {
             throw new IllegalArgumentException("expected jid,password but found "
                     + (fields < 2 ? "one field" : fields + " fields (put quotes around a password with a comma)"));
         }
@@ -180,26 +187,65 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
                 && isServed(fields[columns.address()], domains);
     }
 
-    private static Entry account(CsvRow row, AccountColumns columns, ServedDomains domains) {
+    /** Returns the row's bare JID. A name without a domain gets that of the domain column, or else the primary one. */
+    private static String address(CsvRow row, AccountColumns columns, ServedDomains domains) {
         String name = TextDecoder.trim(row.field(columns.address()));
-        String primary = domains.primary();
-        boolean isLocalPart = primary != null && LOCAL_PART.matcher(name).matches() && !name.equalsIgnoreCase(primary);
+        List<String> stated = columns.qualifiers().domains(row);
+        String domain = stated.isEmpty() ? domains.primary() : stated.getFirst();
+        boolean isLocalPart = domain != null && LOCAL_PART.matcher(name).matches() && !name.equalsIgnoreCase(domain);
+        if (isLocalPart && stated.contains("")) {
+            throw new IllegalArgumentException(columns.qualifiers().domainMismatch());
+        }
         // A name beside an address is the password in a row whose columns are swapped.
         boolean mayComplete = columns.allowsLocalParts() && !isServed(row.field(columns.password()), domains);
-        String jid = jid(isLocalPart && mayComplete ? name + "@" + primary : name);
+        String jid = jid(isLocalPart && mayComplete ? name + "@" + domain : name);
         if (jid == null) {
             throw new IllegalArgumentException("field " + (columns.address() + 1) + " is no user@domain"
                     + (isLocalPart && !columns.allowsLocalParts()
                             ? "; names without a domain need the heading jid,password"
                             : ""));
         }
+        String localPart = jid.substring(0, jid.indexOf('@') + 1);
+        if (stated.stream().anyMatch(each -> !each.isEmpty() && !jid.equals(jid(localPart + each)))) {
+            throw new IllegalArgumentException(columns.qualifiers().domainMismatch());
+        }
+        return jid;
+    }
+
+    /** Returns the address of a skipped row, unless its field may hold a password. */
+    private static @Nullable String shownAddress(CsvRow row, AccountColumns columns, ServedDomains domains) {
+        if (isServed(row.field(columns.address()), domains)) {
+            return jid(row.field(columns.address()));
+        }
+        CsvRow heading = columns.heading();
+        if (heading == null
+                || row.width() != heading.width()
+                || row.field(columns.password()).contains("@")) {
+            return null;
+        }
+        try {
+            return address(row, columns, domains);
+        } catch (IllegalArgumentException invalid) {
+            return null;
+        }
+    }
+
+    private static Entry account(CsvRow row, AccountColumns columns, ServedDomains domains) {
+        String jid = address(row, columns, domains);
         if (!domains.serves(jid)) {
             throw new IllegalArgumentException(domains.notServedMessage());
         }
         if (jid.startsWith("#")) {
             throw new IllegalArgumentException("the address starts with #, but CSV has no comments; delete the line");
         }
+        String objection = columns.qualifiers().objection(row);
+        if (objection != null) {
+            throw new IllegalArgumentException(objection);
+        }
         String password = row.field(columns.password());
+        if (password.isEmpty()) {
+            throw new IllegalArgumentException("the password is empty");
+        }
         if (columns.heading() == null && isServed(password, domains)) {
             throw new IllegalArgumentException("both fields are addresses; use \"xmpp user import-contacts\" for "
                     + "contacts, or add the heading jid,password");

@@ -24,7 +24,7 @@ public record ImportPreview(int headingLine, int addressColumn, int passwordColu
         REFUSE
     }
 
-    /** One row. A refused row has a reason and no JID, because its address field may hold a password. */
+    /** One row. A refused row has a reason, and no JID if its address field may hold a password. */
     public record RowAction(
             int line,
             Action action,
@@ -40,7 +40,7 @@ public record ImportPreview(int headingLine, int addressColumn, int passwordColu
         List<ImportReport.LineError> errors = rows.stream()
                 .filter(row -> row.action() == Action.REFUSE)
                 .limit(ImportReport.ERRORS_KEPT)
-                .map(row -> new ImportReport.LineError(row.line(), String.valueOf(row.reason())))
+                .map(row -> new ImportReport.LineError(row.line(), row.jid(), String.valueOf(row.reason())))
                 .toList();
         return new ImportReport(
                 count(Action.ADD), count(Action.UPDATE), count(Action.UNCHANGED), count(Action.REFUSE), 0, errors);

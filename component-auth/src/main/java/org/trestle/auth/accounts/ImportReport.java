@@ -1,6 +1,7 @@
 package org.trestle.auth.accounts;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of an import.
@@ -17,8 +18,12 @@ public record ImportReport(int added, int updated, int unchanged, int refused, i
     /** Maximum number of invalid lines that a report lists. */
     public static final int ERRORS_KEPT = 100;
 
-    /** A skipped line, numbered from 1, and the reason. It never contains the password. */
-    public record LineError(int line, String reason) {
+    /**
+     * A skipped line, numbered from 1, and the reason. It never contains the password.
+     *
+     * @param jid the line's address, or null if it has none, or if that field may hold a password
+     */
+    public record LineError(int line, @Nullable String jid, String reason) {
         @Override
         public String toString() {
             return "line " + line + ": " + reason;

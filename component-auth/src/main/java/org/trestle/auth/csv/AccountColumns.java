@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,12 +15,16 @@ import org.jspecify.annotations.Nullable;
  * @param heading the row with the column names, or null if the file has none
  * @param address the column of the addresses, counted from 0
  * @param password the column of the passwords, counted from 0
+ * @param qualifiers the further columns that change what a row means
  */
-public record AccountColumns(@Nullable CsvRow heading, int address, int password) {
+public record AccountColumns(@Nullable CsvRow heading, int address, int password, QualifyingColumns qualifiers) {
     private static final String NAME_THE_COLUMNS = "write their names into the first line, such as jid,password,name";
 
     /** The number of rows that show whether a column such as "User" holds addresses. */
     private static final int SAMPLE_ROWS = 200;
+
+    /** Each column that is understood is compared in every row. */
+    private static final int MAX_COLUMNS = 500;
 
     /** A value with a space is a person's name, and cannot be meant as the name of an account. */
     private static final Pattern LOGIN_NAME = Pattern.compile("\\S+");
@@ -40,9 +45,13 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             return withoutHeading(rows, isServed);
         }
         CsvRow heading = rows.get(index);
-        CsvTable table = new CsvTable(ColumnNames.of(heading), rows.subList(index + 1, rows.size()));
+        if (heading.fields().size() > MAX_COLUMNS) {
+            throw new IllegalArgumentException("the heading in line " + heading.line() + " has more than " + MAX_COLUMNS
+                    + " columns; delete those that the import does not need");
+        }
+        CsvTable table = CsvTable.below(rows, index);
         for (CsvRow row : table.rows()) {
-            if (namesAnAddressColumn(row) && !ColumnNames.of(row).equals(table.heading())) {
+            if (namesAnAddressColumn(row) && !table.repeatsHeading(row)) {
                 throw new IllegalArgumentException("line " + row.line() + " is a second heading that differs from the "
                         + "one in line " + heading.line() + "; put each table into a file of its own");
             }
@@ -50,7 +59,15 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
         int password = passwordColumn(heading, table);
         int address = addressColumn(heading, table, password, isServed);
         requireMatchingLoginNames(heading, table, address, isServed);
-        return new AccountColumns(heading, address, password);
+        QualifyingColumns qualifiers = QualifyingColumns.of(heading, table);
+        ColumnPolicy.requireKnown(
+                table,
+                column -> column == address
+                        || qualifiers.contains(column)
+                        || Stream.of(ColumnNames.ADDRESS, ColumnNames.LOGIN, ColumnNames.PASSWORD)
+                                .anyMatch(
+                                        names -> names.contains(table.heading().get(column))));
+        return new AccountColumns(heading, address, password, qualifiers);
     }
 
     /**
@@ -69,7 +86,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
 
     /** Returns whether a row is the heading or a repetition of it, as in exports that were concatenated. */
     public boolean isHeading(CsvRow row) {
-        return heading != null && !hasAddress(row) && ColumnNames.of(row).equals(ColumnNames.of(heading));
+        return heading != null && ColumnNames.isRepetition(row, heading);
     }
 
     /**
@@ -85,6 +102,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                     break;
                 }
             } else if (row.fields().size() > 1 && isPasswordHeading(row, found < 0 && onlyTitles(rows, i))) {
+                if (found >= 0 && found < i - 1 && namesAnAddressColumn(rows.get(found))) {
+                    break; // The rows between the two are users without a domain.
+                }
                 found = i;
             }
         }
@@ -101,14 +121,11 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
      * heading.
      */
     private static boolean isPasswordHeading(CsvRow row, boolean isFirst) {
-        return ColumnNames.of(row).stream().anyMatch(ColumnNames.PASSWORD::contains)
-                && (isFirst || namesAnAddressColumn(row));
+        return ColumnNames.hasAny(row, ColumnNames.PASSWORD) && (isFirst || namesAnAddressColumn(row));
     }
 
     private static boolean namesAnAddressColumn(CsvRow row) {
-        return row.fields().size() > 1
-                && !hasAddress(row)
-                && ColumnNames.of(row).stream().anyMatch(ColumnNames.ADDRESS::contains);
+        return row.fields().size() > 1 && !hasAddress(row) && ColumnNames.hasAny(row, ColumnNames.ADDRESS);
     }
 
     private static boolean hasAddress(CsvRow row) {
@@ -144,7 +161,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                                 + " fields, or put the line password,jid at the top if all lines have this order");
             }
         }
-        return new AccountColumns(null, 0, 1);
+        return new AccountColumns(null, 0, 1, QualifyingColumns.NONE);
     }
 
     private static IllegalArgumentException noPasswordColumn(String problem) {
@@ -154,7 +171,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
 
     private static int passwordColumn(CsvRow heading, CsvTable table) {
         List<Integer> columns = named(table, ColumnNames.PASSWORD);
-        requireSameValues(heading, table, columns, "passwords", "rename or delete one of them");
+        requireSameValues(heading, table, columns, "passwords", ColumnPolicy.howToIgnore("one of them"));
         return columns.get(0);
     }
 
@@ -200,7 +217,8 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                 if (LOGIN_NAME.matcher(login).matches()
                         && !(mayNumberRows && login.chars().allMatch(Character::isDigit))
                         && !login.equalsIgnoreCase(localPart(row.field(address)))
-                        && isServed.test(row.field(address))) {
+                        && (isServed.test(row.field(address))
+                                || (isName(row.field(address)) && !table.repeatsHeading(row)))) {
                     throw new IllegalArgumentException("columns " + (column + 1) + " and " + (address + 1)
                             + " of the heading in line " + heading.line()
                             + " could both name the accounts, and they differ in line " + row.line()
@@ -208,6 +226,10 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                 }
             }
         }
+    }
+
+    private static boolean isName(String field) {
+        return !field.contains("@") && LOGIN_NAME.matcher(field).matches();
     }
 
     /** Removes the domain from {@code name@domain}, and from the Windows form, in which it precedes a backslash. */
@@ -240,7 +262,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
             int first = columns.get(0);
             int other = columns.get(i);
             if (table.rows().stream()
-                    .anyMatch(row -> hasAddress(row) && !row.field(first).equals(row.field(other)))) {
+                    .anyMatch(row -> row.fields().size() > 1
+                            && !row.field(first).equals(row.field(other))
+                            && !table.repeatsHeading(row))) {
                 throw new IllegalArgumentException("columns " + (first + 1) + " and " + (other + 1)
                         + " of the heading in line " + heading.line() + " could both hold the " + content
                         + ", and their values differ; " + remedy);

@@ -1,5 +1,6 @@
 package org.trestle.auth.csv;
 
+import com.google.common.base.CharMatcher;
 import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The column names that exports use for addresses and passwords, in normalized form. */
@@ -17,6 +19,12 @@ public final class ColumnNames {
      */
     private static final Pattern IGNORED =
             Pattern.compile("\\[(passwordprofile|userprincipalname)]|\\brequired\\b|[^\\p{L}]");
+
+    private static final Pattern ANNOTATION = Pattern.compile("\\[[^\\[\\]]*+]");
+
+    private static final Pattern NUMBERED_WORD = Pattern.compile("\\S*\\d[^\\s\\p{L}\\d]*+");
+
+    private static final CharMatcher DIGIT = CharMatcher.inRange('0', '9');
 
     static final Set<String> JID = names("jid, xmpp, jabber, jabber id, xmpp address, xmpp id, bare jid");
 
@@ -44,6 +52,10 @@ public final class ColumnNames {
     public static final Set<String> ADDRESS =
             Stream.of(JID, USER, MAIL).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
 
+    /** The names of a column of contacts. */
+    public static final Set<String> CONTACT = names("""
+            contact, contacts, contact jid, contact address, contact email, kontakt, kontakte, friend, friends, buddy""");
+
     /**
      * The names of a password column. They must match completely, because "Password hint" and "Password expires" hold
      * no passwords.
@@ -61,12 +73,36 @@ public final class ColumnNames {
         return heading.fields().stream().map(ColumnNames::normalized).toList();
     }
 
+    /** Returns whether a field of the row is one of the names. A word such as user1 or password1 is a value, and no name. */
+    static boolean hasAny(CsvRow row, Set<String> names) {
+        return row.fields().stream()
+                .anyMatch(field -> names.contains(normalized(field))
+                        && !NUMBERED_WORD.matcher(field).matches());
+    }
+
+    /** Returns whether a row has the same names as a heading. It must also have the same digits, which values often have. */
+    static boolean isRepetition(CsvRow row, CsvRow heading) {
+        return row.fields().size() == heading.fields().size()
+                && IntStream.range(0, row.fields().size()).allMatch(column -> {
+                    String field = row.field(column);
+                    String name = heading.field(column);
+                    return !field.contains("@")
+                            && normalized(field).equals(normalized(name))
+                            && DIGIT.retainFrom(field).equals(DIGIT.retainFrom(name));
+                });
+    }
+
     static String normalized(String name) {
         return IGNORED.matcher(Normalizer.normalize(name, Normalizer.Form.NFKD).toLowerCase(Locale.ROOT))
                 .replaceAll("");
     }
 
-    private static Set<String> names(String list) {
+    /** Also removes annotations such as "[READ ONLY]". That does not suit the name of a password, as "[hashed]" shows. */
+    static String withoutAnnotations(String name) {
+        return normalized(ANNOTATION.matcher(name).replaceAll(""));
+    }
+
+    static Set<String> names(String list) {
         return Arrays.stream(list.split(",", -1)).map(ColumnNames::normalized).collect(Collectors.toUnmodifiableSet());
     }
 }

@@ -1,9 +1,11 @@
 package org.trestle.auth.csv;
 
 import java.io.IOException;
+import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -13,14 +15,17 @@ import java.util.regex.Pattern;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
+import org.apache.commons.io.input.ProxyReader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A parsed CSV file of users.
  *
+ * @param headingRow the header, or null
  * @param heading the column names, reduced to lower-case letters; empty if the file has no header
  * @param rows the rows after the header
  */
-public record CsvTable(List<String> heading, List<CsvRow> rows) {
+public record CsvTable(@Nullable CsvRow headingRow, List<String> heading, List<CsvRow> rows) {
     /** The magic numbers of spreadsheet files: ZIP for .xlsx, .ods and .numbers, and OLE for .xls. */
     private static final List<byte[]> WORKBOOKS =
             List.of(new byte[] {'P', 'K', 3, 4}, new byte[] {(byte) 0xD0, (byte) 0xCF, 0x11, (byte) 0xE0});
@@ -50,8 +55,20 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
      */
     private static final Pattern OTHER_SPACE = Pattern.compile("(?<!Ã)[\\p{Zs}&&[^ ]]");
 
-    /** The number of fields is unlimited, because a record may list all of a user's contacts. */
     static final int MAX_FIELD_CHARS = 8192;
+
+    /** A record may list all of a user's contacts. */
+    static final int MAX_RECORD_CHARS = 256 << 10;
+
+    /** The parser reads ahead by less than this. */
+    private static final int READ_AHEAD_CHARS = 16 << 10;
+
+    /** The heap that an import needs for a row and for a field. It includes their results, such as the lines of a preview. */
+    private static final int ROW_BYTES = 512;
+
+    private static final int FIELD_BYTES = 128;
+    private static final int EMPTY_FIELD_BYTES = 8;
+    private static final int HEAP_PERCENT = 25;
 
     /** The number of rows at the start of a file that are searched for a header. */
     static final int MAX_ROWS_ABOVE_HEADER = 20;
@@ -61,22 +78,31 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
         rows = List.copyOf(rows);
     }
 
+    static CsvTable below(List<CsvRow> rows, int headingIndex) {
+        CsvRow heading = rows.get(headingIndex);
+        return new CsvTable(heading, ColumnNames.of(heading), rows.subList(headingIndex + 1, rows.size()));
+    }
+
     /**
      * Returns the non-empty rows of a file (RFC 4180), including any titles and headings.
      *
      * @throws IllegalArgumentException if the file cannot be divided into rows; the message quotes nothing from the file
      */
     public static List<CsvRow> parse(byte[] file) {
+        return parse(file, Runtime.getRuntime().maxMemory() / 100 * HEAP_PERCENT);
+    }
+
+    static List<CsvRow> parse(byte[] file, long maxHeapBytes) {
         if (isWorkbook(file)) {
             throw new IllegalArgumentException(WORKBOOK);
         }
         String text = OTHER_SPACE.matcher(TextDecoder.decode(file)).replaceAll(" ");
         Matcher declared = DECLARED_SEPARATOR.matcher(text);
         if (declared.lookingAt()) {
-            return rows(text, declared.group(1)).stream().skip(1).toList();
+            return rows(text, declared.group(1), maxHeapBytes).stream().skip(1).toList();
         }
         String separator = firstSeparator(text);
-        List<CsvRow> rows = rows(text, separator);
+        List<CsvRow> rows = rows(text, separator, maxHeapBytes);
         rows.forEach(row -> requireSeparator(row, separator));
         return rows;
     }
@@ -91,7 +117,7 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
                 .orElse(",");
     }
 
-    private static List<CsvRow> rows(String text, String separator) {
+    private static List<CsvRow> rows(String text, String separator, long maxHeapBytes) {
         CSVFormat format = CSVFormat.RFC4180
                 .builder()
                 .setDelimiter(separator)
@@ -99,20 +125,60 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
                 .get();
         List<CsvRow> rows = new ArrayList<>();
         int line = 1;
-        try (CSVParser parser = CSVParser.parse(text, format)) {
+        long heapBytes = 0;
+        RecordLimitedReader input = new RecordLimitedReader(text);
+        try (CSVParser parser = CSVParser.parse(input, format)) {
             for (CSVRecord record : parser) {
-                CsvRow row = row(line, record.toList());
-                if (row.error() != null || !row.fields().isEmpty()) {
-                    rows.add(row);
+                input.recordChars = 0;
+                long fieldBytes = 0;
+                boolean isEmpty = true;
+                for (String value : record.values()) {
+                    fieldBytes += value.isEmpty() ? EMPTY_FIELD_BYTES : FIELD_BYTES;
+                    isEmpty &= value.isEmpty();
+                }
+                if (!isEmpty) {
+                    heapBytes += ROW_BYTES + fieldBytes;
+                    if (heapBytes > maxHeapBytes) {
+                        throw new IllegalArgumentException("the file has more lines and fields than the heap of this "
+                                + "node allows; split it into files of less than " + line + " lines");
+                    }
+                    rows.add(row(line, record.toList()));
                 }
                 line = (int) parser.getCurrentLineNumber() + 1;
             }
         } catch (IOException | UncheckedIOException malformed) {
+            if (input.isExceeded()) {
+                throw new IllegalArgumentException(
+                        "line " + line + " has more than " + MAX_RECORD_CHARS
+                                + " characters, or a quote that is not closed",
+                        malformed);
+            }
             throw new IllegalArgumentException(
                     TextDecoder.isFullyDecoded(text) ? "line " + line + MALFORMED_QUOTE : "the file is " + NOT_UTF_8,
                     malformed);
         }
         return rows;
+    }
+
+    /** Ends a long record, because the parser holds all its fields before it returns any. */
+    private static final class RecordLimitedReader extends ProxyReader {
+        private int recordChars;
+
+        RecordLimitedReader(String text) {
+            super(Reader.of(text));
+        }
+
+        boolean isExceeded() {
+            return recordChars > MAX_RECORD_CHARS + READ_AHEAD_CHARS;
+        }
+
+        @Override
+        protected void afterRead(int chars) throws IOException {
+            recordChars += Math.max(0, chars);
+            if (isExceeded()) {
+                throw new IOException("a record is too long");
+            }
+        }
     }
 
     private static CsvRow row(int line, List<String> values) {
@@ -155,16 +221,34 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
                 break;
             }
             if (names.stream().anyMatch(knownNames::contains)) {
-                return new CsvTable(names, rows.subList(i + 1, rows.size()));
+                return below(rows, i);
             }
         }
-        return new CsvTable(List.of(), rows);
+        return new CsvTable(null, List.of(), rows);
     }
 
     private static boolean isWorkbook(byte[] file) {
         return WORKBOOKS.stream()
                 .anyMatch(begin ->
                         file.length > begin.length && Arrays.equals(file, 0, begin.length, begin, 0, begin.length));
+    }
+
+    /** Returns whether a row repeats the heading, as in exports that were concatenated. */
+    public boolean repeatsHeading(CsvRow row) {
+        return headingRow != null && ColumnNames.isRepetition(row, headingRow);
+    }
+
+    /** Returns the columns in which a row has a value. */
+    BitSet filledColumns() {
+        BitSet filled = new BitSet();
+        for (CsvRow row : rows) {
+            for (int column = repeatsHeading(row) ? -1 : row.fields().size() - 1; column >= 0; column--) {
+                if (!row.field(column).isEmpty()) {
+                    filled.set(column);
+                }
+            }
+        }
+        return filled;
     }
 
     /** Returns the first column whose name matches, or -1. */

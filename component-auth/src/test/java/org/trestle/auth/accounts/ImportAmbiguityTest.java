@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An import never takes a password or an address from the wrong field. In the files below, ~ is a line break. */
 final class ImportAmbiguityTest {
     private static final ServedDomains DOMAINS =
-            ServedDomains.only(() -> Set.of("x")).withPrimary(() -> "x");
+            ServedDomains.only(() -> Set.of("x", "branch")).withPrimary(() -> "x");
 
     private static ImportFile read(String text) throws AccountException {
         return ImportFile.read(text.replace('~', '\n').getBytes(StandardCharsets.UTF_8), DOMAINS);
@@ -49,6 +49,11 @@ final class ImportAmbiguityTest {
             al@x,one~Sales,bob@x                                  | line 2 has its address in the second column
             Staff, 2026~jid;password~bob;Sales                    | line 2 has another separator
             al@x,one~bob@x,"Sales                                 | line 2 has a quote that is not closed
+            Username,Password,New Password~bob,one,Sales          | columns 2 and 3
+            User ID,Username,Password~17,bob,Sales                | columns 2 and 1
+            jid,password,Realm,Left on~bob,one,Sales,2024         | column 3 (Realm), column 4 (Left on); to ignore
+            jid,,password~bob,Sales,one                           | column 2 (no heading)
+            jid,password,New Primary Email [UPLOAD ONLY]~bob,one,al@x | column 3 (New Primary
             ~ ~,,~                                                | the file is empty
             Staff~jid,password~                                   | a heading but no users
             """)
@@ -84,6 +89,16 @@ final class ImportAmbiguityTest {
                 "usuario,contrasen\u0303a~bob@x,one",
                 "jid,password,password~bob@x,one,one",
                 "jid,password,name~bob@x,one",
+                "jid,password,ignore Realm,ignore host~bob,one,Sales,branch",
+                "jid,password,ignore New password~bob,one,two",
+                "jid,Realm,password,enabled~bob,,one,~jid,Realm,password,enabled",
+                "user,host,password~bob,X,one~user,host,password",
+                "jid,domain,password~bob@x,x,one",
+                "username,server_host,password,serverkey,salt,iterationcount,created_at~bob,x,one,,,0,2024-05-02",
+                "Name,GivenName,Surname,Enabled,SamAccountName,UserPrincipalName,SID,Password~B,B,B,True,bob,bob@x,S-1,one",
+                "Email Address [Required],Password [Required],Status [READ ONLY],2sv Enrolled [READ ONLY]~bob@x,one,Active,False",
+                "Name [displayName] Required,User name [userPrincipalName] Required,Initial password [passwordProfile] Required,"
+                        + "Block sign in (Yes/No) [accountEnabled] Required,First name [givenName]~B,bob@x,one,No,B",
                 "jid,name,password~bob@x,Bob,one,",
                 "jid,password,notes~bob@x,one,\"ask~al@x\""
             })
@@ -99,6 +114,18 @@ final class ImportAmbiguityTest {
             jid,name,password,unit~al@x,Al,one,IT~bob@x,two,Sales     | found 3 fields, but the heading has 4
             jid,password,name~al@x,one,Al~bob@x,two,"Bob~cy@x,six,Cy" | close its quote
             bob@x,two~jid,password~al@x,one                           | above the heading in line 2
+            al@x,one~bob@x,                                           | the password is empty
+            jid,password,name~al,one,Al~bob,,Bob                      | the password is empty
+            user,host,password~al,x,one~bob,partner,two               | domain
+            user,host,password~al,x,one~bob,,two                      | column 2 (host) is empty
+            jid,domain,password~al@x,,one~bob@x,branch,two            | contradicts
+            user,password,salt,iterationcount~al,one,,0~bob,two,c2E=,4096 | column 3 (salt) shows that the password is a hash
+            jid,password,Password Hash Function [UPLOAD ONLY]~al,one,~bob,two,SHA-1 | is a hash
+            jid,password,New Status [UPLOAD ONLY]~al,one,~bob,two,Suspended | may log in
+            jid,password,Block sign in (Yes/No) [accountEnabled] Required~al,one,No~bob,two,Yes | may log in
+            jid,password,Enabled~al,one,True~bob,two,False            | may log in
+            jid,password,active~al,one,x~bob,two,                     | may log in
+            jid,password,disabled~al,one,0~bob,two,2024-05-02         | may log in
             al@x,one~bob@x,al@x                                       | both fields are addresses
             al@x,one~#bob@x,two                                       | CSV has no comments
             al@x,one~Bob Berg,two                                     | field 1 is no user@domain
@@ -137,12 +164,36 @@ final class ImportAmbiguityTest {
             Bob,one~al,p@ss                | bob@x one, al@x p@ss
             al@x,one~bob,secret            | al@x one, bob@x secret
             jid,password~bob,one           | bob@x one
+            bob,Password1!~user2,two       | bob@x Password1!, user2@x two
+            user,password~user1,password1  | user1@x password1
             Password;Name;Login~one;B;bob  | bob@x one
             """)
     void aNameWithoutADomainIsInThePrimaryOne(String text, String expected) throws Exception {
         ImportFile file = read(text);
         assertEquals(List.of(), file.errors());
         assertEquals(expected, String.join(", ", accounts(file)));
+    }
+
+    @Test
+    void aDomainColumnKeepsNamesakesApart() throws Exception {
+        assertEquals(
+                List.of("kim@branch one", "kim@x two"), accounts(read("user,host,password~kim,Branch,one~kim,x,two")));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            al@x,one~bob@x,                  | bob@x
+            jid,password~al,one~bob,NULL     | bob@x
+            jid,password~al,one~bob@far,two  | bob@far
+            jid,password~al,one~se@cret,b@x  |
+            al@x,one~se@cret,bob             |
+            al@x,one~secret                  |
+            """)
+    void thePreviewNamesASkippedAddressUnlessItMayBeAPassword(String text, String expected) throws Exception {
+        ImportPreview.RowAction row =
+                read(text).preview(jid -> false, false).rows().getLast();
+        assertEquals(ImportPreview.Action.REFUSE, row.action());
+        assertEquals(expected, row.jid());
     }
 
     @Test

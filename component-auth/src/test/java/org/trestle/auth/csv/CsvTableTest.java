@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,24 @@ final class CsvTableTest {
         List<String> read = read("a," + "b".repeat(CsvTable.MAX_FIELD_CHARS + 1) + "\nc,d");
         assertTrue(read.get(0).startsWith("1:!a field is longer than"));
         assertEquals("2:[c, d]", read.get(1));
+    }
+
+    @Test
+    void rowsAndFieldsAreLimitedWhileParsing() {
+        int heapBytes = 1 << 20;
+        assertEquals(
+                1,
+                CsvTable.parse((",,\n".repeat(10_000) + "a").getBytes(UTF_8), heapBytes)
+                        .size());
+        Map.of(
+                        "a\n".repeat(10_000) + '"', "split it into files of less than 1639 lines",
+                        ("a,".repeat(1_000) + "\n").repeat(10) + '"', "split it into files of less than 9 lines",
+                        "a\n" + ",".repeat(2 * CsvTable.MAX_RECORD_CHARS), "line 2 has more than 262144 characters")
+                .forEach((text, expected) -> {
+                    Exception refused = assertThrows(
+                            IllegalArgumentException.class, () -> CsvTable.parse(text.getBytes(UTF_8), heapBytes));
+                    assertTrue(String.valueOf(refused.getMessage()).contains(expected), refused.getMessage());
+                });
     }
 
     @Test

@@ -71,7 +71,8 @@ record UserImportResult(ImportReport report, @Nullable ImportPreview preview) {
                         + ", passwords in column " + preview.passwordColumn() + "\n");
         for (RowAction row : preview.rows()) {
             text.append("line " + row.line() + ": " + action(row))
-                    .append(row.jid() == null ? ": " + row.reason() : " " + row.jid())
+                    .append(row.jid() == null ? "" : " " + row.jid())
+                    .append(row.reason() == null ? "" : ": " + row.reason())
                     .append('\n');
         }
         return text.toString();

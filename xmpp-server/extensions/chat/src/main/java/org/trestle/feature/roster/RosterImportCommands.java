@@ -2,16 +2,19 @@ package org.trestle.feature.roster;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.csv.ColumnNames;
+import org.trestle.auth.csv.ColumnPolicy;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
 import org.trestle.auth.csv.TextDecoder;
@@ -36,6 +39,9 @@ public final class RosterImportCommands {
 
     /** The maximum number of errors in text output. */
     private static final int MAX_ERRORS_SHOWN = 20;
+
+    /** The maximum number of errors in JSON output. */
+    private static final int MAX_ERRORS_KEPT = 1_000;
 
     private static final OutputFields<ImportResult> CONTACTS = OutputFields.<ImportResult>of()
             .with("success", OutputSchema.FLAG, ImportResult::success)
@@ -69,15 +75,19 @@ public final class RosterImportCommands {
     private ImportResult importAll(ConsoleRequest request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         CsvTable table;
+        Columns columns;
         try {
             table = CsvTable.read(request.terminal().file(request.argument(0)), ColumnNames.ADDRESS);
+            columns = Columns.of(table);
         } catch (IllegalArgumentException unreadable) {
             throw new ConsoleException("nothing was imported: " + unreadable.getMessage(), unreadable);
         }
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         List<String> errors = new ArrayList<>();
+        Map<BareJid, BareJid> known = new HashMap<>();
         for (CsvRow row : table.rows()) {
-            String problem = read(table, row, wanted);
+            String problem =
+                    table.repeatsHeading(row) && row.error() == null ? null : read(columns, row, known, wanted);
             if (problem != null) {
                 errors.add("line " + row.line() + ": " + problem);
             }
@@ -105,43 +115,47 @@ public final class RosterImportCommands {
             progress.report(Math.min(from + MAX_ROSTERS_IN_FLIGHT, all.size()), all.size());
         }
         Await.appliedEverywhere(cluster);
-        return new ImportResult(all.size() - failed, failed, errors);
+        return new ImportResult(
+                all.size() - failed,
+                failed,
+                List.copyOf(errors.subList(0, Math.min(errors.size(), MAX_ERRORS_KEPT))),
+                errors.size());
     }
 
     /**
      * Parses one CSV line and adds its mutual subscriptions to {@code wanted}. Returns null on success; otherwise adds
      * nothing and returns an error message. The message never quotes the line, because the operator may have given a
      * password file by mistake.
+     *
+     * @param known the accounts that have been checked, so that each is held in memory once
      */
-    private @Nullable String read(CsvTable table, CsvRow row, Map<BareJid, Set<BareJid>> wanted) {
+    private @Nullable String read(
+            Columns columns, CsvRow row, Map<BareJid, BareJid> known, Map<BareJid, Set<BareJid>> wanted) {
         if (row.error() != null) {
             return row.error();
         }
-        int first = Math.max(
-                0,
-                table.columnNamed("jid"::equals) >= 0
-                        ? table.columnNamed("jid"::equals)
-                        : table.columnNamed(ColumnNames.ADDRESS::contains));
+        int first = columns.account();
         BareJid account = null;
         List<BareJid> contacts = new ArrayList<>();
         for (int column = 0; column < row.fields().size(); column++) {
             String field = TextDecoder.trim(row.field(column));
-            if (field.isEmpty() || (column != first && !isContact(table, column))) {
+            if (field.isEmpty() || (column != first && !columns.isContact(column))) {
                 continue;
             }
             if (!(Jid.parse(UserNameArguments.complete(field, primaryDomain.get())) instanceof BareJid jid)) {
                 return "field " + (column + 1) + " is not of the form user@domain";
             }
-            if (accounts.status(jid.toString()).isGuest()) {
+            if (!known.containsKey(jid) && accounts.status(jid.toString()).isGuest()) {
                 return "the account in field " + (column + 1) + " is a guest, who cannot have contacts";
             }
-            if (!accounts.exists(jid.toString())) {
+            if (!known.containsKey(jid) && !accounts.exists(jid.toString())) {
                 return "the account in field " + (column + 1) + " does not exist (\"xmpp user list\")";
             }
+            BareJid shared = known.computeIfAbsent(jid, Function.identity());
             if (column == first) {
-                account = jid;
+                account = shared;
             } else {
-                contacts.add(jid);
+                contacts.add(shared);
             }
         }
         if (account == null || contacts.isEmpty()) {
@@ -157,21 +171,30 @@ public final class RosterImportCommands {
     }
 
     /**
-     * Returns whether a CSV column holds a contact. If the header labels no column as a contact, every column does.
-     * Otherwise, the labelled columns and any columns beyond the end of the header do.
+     * The meaning of a file's columns. If the heading labels none as a contact, its further columns of addresses hold the contacts.
+     * Columns beyond the heading always do.
      */
-    private static boolean isContact(CsvTable table, int column) {
-        return table.columnNamed(RosterImportCommands::contact) < 0
-                || column >= table.heading().size()
-                || contact(table.heading().get(column));
+    private record Columns(List<String> heading, int account, Set<String> contactNames) {
+        static Columns of(CsvTable table) {
+            int jid = table.columnNamed("jid"::equals);
+            Columns columns = new Columns(
+                    table.heading(),
+                    Math.max(0, jid >= 0 ? jid : table.columnNamed(ColumnNames.ADDRESS::contains)),
+                    table.columnNamed(ColumnNames.CONTACT::contains) < 0 ? ColumnNames.ADDRESS : ColumnNames.CONTACT);
+            ColumnPolicy.requireKnown(
+                    table,
+                    column -> columns.isContact(column)
+                            || ColumnNames.ADDRESS.contains(table.heading().get(column)));
+            return columns;
+        }
+
+        boolean isContact(int column) {
+            return column >= heading.size() || contactNames.contains(heading.get(column));
+        }
     }
 
-    private static boolean contact(String name) {
-        return name.startsWith("contact") || name.startsWith("kontakt");
-    }
-
-    /** The result of an import. It counts as a failure if any line or roster was skipped. */
-    record ImportResult(int rosters, int failed, List<String> errors) {
+    /** The result of an import, with the first of its errors. It counts as a failure if any line or roster was skipped. */
+    record ImportResult(int rosters, int failed, List<String> errors, int errorCount) {
         boolean success() {
             return failed == 0 && errors.isEmpty();
         }
@@ -181,9 +204,9 @@ public final class RosterImportCommands {
             errors.stream()
                     .limit(MAX_ERRORS_SHOWN)
                     .forEach(error -> text.append("FAILURE: ").append(error).append('\n'));
-            if (errors.size() > MAX_ERRORS_SHOWN) {
+            if (errorCount > MAX_ERRORS_SHOWN) {
                 text.append("FAILURE: … and ")
-                        .append(errors.size() - MAX_ERRORS_SHOWN)
+                        .append(errorCount - MAX_ERRORS_SHOWN)
                         .append(" more lines\n");
             }
             if (failed > 0) {
