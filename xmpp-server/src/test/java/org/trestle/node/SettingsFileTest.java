@@ -118,9 +118,14 @@ final class SettingsFileTest {
         }
         assertTrue(refusal("# nothing\n").contains("has no settings"));
         assertTrue(refusal("a.".repeat(50_000) + "a = 1").contains("too many dots"));
-        assertTrue(refusal("a = [" + "1,".repeat(1_000_000) + "]").contains("split it"));
         assertTrue(refusal("a {".repeat(50_000)).contains("too deeply"));
         assertTrue(refusal("archive = 2\nregistration = 3").matches("(?s).*line 1: .*\n.*line 2: .*2 mistakes.*"));
+    }
+
+    @Test
+    void theWorkEndsWithItsCommand() throws IOException {
+        operator.hasDisconnected = true;
+        assertTrue(refusal(BRIDGE).contains("disconnected"));
     }
 
     @Test

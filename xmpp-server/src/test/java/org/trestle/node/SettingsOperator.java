@@ -24,6 +24,9 @@ final class SettingsOperator {
 
     final Map<String, byte[]> files = new ConcurrentHashMap<>();
 
+    /** Whether the operator's process has ended. The node notices that when it checks the connection. */
+    volatile boolean hasDisconnected;
+
     record Result(int exit, String text) {}
 
     SettingsOperator() {
@@ -49,6 +52,13 @@ final class SettingsOperator {
             @Override
             public void err(String text) {
                 shown.append(text);
+            }
+
+            @Override
+            public void live(String text) throws IOException {
+                if (hasDisconnected) {
+                    throw new IOException("broken pipe");
+                }
             }
 
             @Override

@@ -1,5 +1,6 @@
 package org.trestle.operations.settings;
 
+import com.google.common.collect.ImmutableMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,6 +36,17 @@ record DeclaredEntry(
     DeclaredEntry copy() {
         return new DeclaredEntry(
                 name, line, new LinkedHashMap<>(values), new LinkedHashMap<>(unread), objections, lines);
+    }
+
+    /** Returns an unmodifiable copy, which needs a fraction of the memory. */
+    DeclaredEntry compact() {
+        return new DeclaredEntry(
+                name,
+                line,
+                ImmutableMap.copyOf(values),
+                ImmutableMap.copyOf(unread),
+                ImmutableMap.copyOf(objections),
+                Map.copyOf(lines));
     }
 
     int lineOf(String field) {

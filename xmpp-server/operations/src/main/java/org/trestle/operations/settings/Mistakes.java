@@ -43,6 +43,11 @@ final class Mistakes {
         }
     }
 
+    /** Returns whether the text of a further mistake would be shown. */
+    boolean showsNext() {
+        return count < MAX_SHOWN;
+    }
+
     int count() {
         return count;
     }

@@ -1,6 +1,7 @@
 package org.trestle.operations.settings;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -28,6 +29,8 @@ import org.trestle.runtime.shell.ConsoleException;
 final class Reconciler {
     private static final int MAX_RECORD_BATCH_BYTES = 64 << 10;
 
+    private static final Duration CONNECTION_CHECK_INTERVAL = Duration.ofMillis(500);
+
     private static final Logger log = LoggerFactory.getLogger(Reconciler.class);
 
     private final NodeContext node;
@@ -36,6 +39,7 @@ final class Reconciler {
     private final Mistakes mistakes;
     private final Map<String, SectionReconciler<?>> sections = new LinkedHashMap<>();
     private final Map<String, SettingChange> applied = new LinkedHashMap<>();
+    private long connectionCheckNanos = System.nanoTime() - CONNECTION_CHECK_INTERVAL.toNanos();
 
     Reconciler(
             NodeContext node,
@@ -63,6 +67,26 @@ final class Reconciler {
 
     SectionReconciler<?> section(String name) {
         return Objects.requireNonNull(sections.get(name), name);
+    }
+
+    /** Ends the work if the operator has gone. The caller is between two entries, where a later run can continue. */
+    void requireConnected() throws ConsoleException {
+        if (System.nanoTime() - connectionCheckNanos < CONNECTION_CHECK_INTERVAL.toNanos()) {
+            return;
+        }
+        connectionCheckNanos = System.nanoTime();
+        try {
+            request.terminal().live("");
+        } catch (ConsoleException unsupported) {
+            // This transport sends only complete responses, and so cannot tell.
+        } catch (IOException gone) {
+            if (!applied.isEmpty()) {
+                log.warn(
+                        "\"settings apply\" stopped after {} changes because the operator disconnected; apply the file again",
+                        applied.size());
+            }
+            throw new ConsoleException("the operator has disconnected", gone);
+        }
     }
 
     /** Checks the whole file against the latest state of the cluster, and returns the differences. */

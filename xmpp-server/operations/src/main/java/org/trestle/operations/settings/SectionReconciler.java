@@ -28,6 +28,9 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** Checks one section of a settings file against the cluster, and runs the commands that make them equal. */
 final class SectionReconciler<T> {
+    /** A merge needs kilobytes, so those of a large section are computed again. */
+    private static final int MAX_CACHED_MERGES = 5_000;
+
     private final Reconciler file;
     private final SettingsSection<T> section;
     private final List<CommandTemplate> templates;
@@ -88,6 +91,9 @@ final class SectionReconciler<T> {
     }
 
     EntryMerge<T> merge(String name) {
+        if (merges.size() > MAX_CACHED_MERGES) {
+            merges = new HashMap<>();
+        }
         return merges.computeIfAbsent(
                 key(name),
                 key -> new EntryMerge<>(
@@ -160,10 +166,6 @@ final class SectionReconciler<T> {
                 : merge.comparison().stored() != null && !merge.isRemoved();
     }
 
-    private List<String> writtenNames() {
-        return managedNames().stream().filter(this::isWritten).toList();
-    }
-
     private List<String> removedNames() {
         return isCovered() && file.options().deletes() && section.has(Action.REMOVE)
                 ? surplus().stream().filter(name -> merge(name).isRemoved()).toList()
@@ -201,7 +203,11 @@ final class SectionReconciler<T> {
                     () -> SettingsFileWriter.path(section, name),
                     () -> section.removalCheck().check(compare(name)));
         }
-        for (String name : writtenNames()) {
+        for (String name : managedNames()) {
+            file.requireConnected();
+            if (!isWritten(name)) {
+                continue;
+            }
             EntryComparison<T> comparison = compare(name);
             DeclaredEntry entry = comparison.entry();
             if (!entry.isInFile()) {
@@ -292,8 +298,9 @@ final class SectionReconciler<T> {
 
     List<SettingChange> changes() throws ConsoleException {
         List<SettingChange> changes = new ArrayList<>();
-        for (String name : writtenNames()) {
-            Stream.ofNullable(compare(name).change()).forEach(changes::add);
+        for (String name : managedNames()) {
+            file.requireConnected();
+            Stream.ofNullable(isWritten(name) ? compare(name).change() : null).forEach(changes::add);
         }
         removedNames().forEach(name -> changes.add(removal(name)));
         return changes;
@@ -370,6 +377,7 @@ final class SectionReconciler<T> {
 
     void apply() throws ConsoleException, IOException {
         for (String name : managedNames()) {
+            file.requireConnected();
             SettingChange change = isWritten(name) ? compare(name).change() : null;
             if (change != null) {
                 apply(compare(name).entry(), change);
@@ -429,6 +437,7 @@ final class SectionReconciler<T> {
 
     void prune() throws ConsoleException, IOException {
         for (String name : removedNames()) {
+            file.requireConnected();
             EntryMerge<T> before = merge(name);
             for (CommandTemplate template : templates) {
                 EntryComparison<T> comparison = compare(name);

@@ -1,6 +1,7 @@
 package org.trestle.operations.settings;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import org.trestle.runtime.config.SpellingSuggestions;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.runtime.shell.UnusableFileException;
 
 /** Reads a settings file and the secrets that it refers to, and checks each name and value against the declarations. */
 final class SettingsFileReader {
@@ -52,8 +54,7 @@ final class SettingsFileReader {
     Map<String, DeclaredSection> read(List<SettingsSection<?>> sections) throws ConsoleException, IOException {
         Map<String, HoconValue> members;
         try {
-            members = HoconValue.parse(nameOf(request), request.terminal().file(file))
-                    .members();
+            members = HoconValue.parse(nameOf(request), content()).members();
         } catch (ConfigurationException invalid) {
             throw new ConsoleException(invalid.getMessage() + "; nothing was changed", invalid);
         }
@@ -81,8 +82,25 @@ final class SettingsFileReader {
         return declared;
     }
 
-    private static String unknown(String name, Collection<String> known, String advice) {
-        List<String> similar = SpellingSuggestions.similar(name, known);
+    /** Only a file that is too large for one transfer is streamed, because a pipe cannot be. */
+    private byte[] content() throws ConsoleException, IOException {
+        try {
+            return request.terminal().file(file);
+        } catch (ConsoleException unreadable) {
+            if (file.equals("-")) {
+                throw unreadable;
+            }
+            try (InputStream in = request.terminal().open(file)) {
+                return in.readNBytes(HoconValue.maxBytes() + 1);
+            } catch (ConsoleException | UnusableFileException failure) {
+                unreadable.addSuppressed(failure);
+                throw unreadable;
+            }
+        }
+    }
+
+    private String unknown(String name, Collection<String> known, String advice) {
+        List<String> similar = mistakes.showsNext() ? SpellingSuggestions.similar(name, known) : List.of();
         return "there is no such setting; "
                 + (similar.isEmpty() ? advice : "did you mean " + SpellingSuggestions.alternatives(similar) + "?");
     }
@@ -139,7 +157,7 @@ final class SettingsFileReader {
                 mistakes.check(value.line(), path, () -> readField(entry, field, value, path));
             }
         }
-        return entry;
+        return entry.compact();
     }
 
     private void readField(DeclaredEntry entry, Field<?> field, HoconValue value, Supplier<String> path)

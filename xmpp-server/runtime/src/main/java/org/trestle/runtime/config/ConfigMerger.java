@@ -32,6 +32,11 @@ public final class ConfigMerger {
     private static final String SITE = "trestle.site";
     private static final int CHECKSUM_LENGTH = 8;
 
+    /** The library needs a few hundred bytes of heap for each token, so the size of a file alone does not limit its cost. */
+    private static final int MAX_TOKENS = 20_000;
+
+    private static final Pattern TOKEN = Pattern.compile("[\\p{L}\\p{N}_]++|[^ ]");
+
     private final String text;
     private final Map<String, ConfigValue> values;
 
@@ -67,10 +72,10 @@ public final class ConfigMerger {
     /** Parses an existing file. {@code name} is used only in messages. */
     public static ConfigMerger of(String name, byte[] content) throws ConfigurationException {
         String text = HoconFile.decode(name, content);
-        if (HoconValue.isTooLarge(text)) {
+        HoconText checked = HoconText.check(name, text);
+        if (TOKEN.matcher(checked.outline()).results().limit(MAX_TOKENS + 1).count() > MAX_TOKENS) {
             throw new ConfigurationException(name + " has too many words and lines");
         }
-        HoconText checked = HoconText.check(name, text);
         try {
             return new ConfigMerger(text);
         } catch (ConfigException invalid) {
@@ -181,8 +186,7 @@ public final class ConfigMerger {
 
     /** Reads neither included files nor the environment, because those of the program's host are meant. */
     private static Config parse(String text) {
-        return ConfigFactory.parseString(
-                text, ConfigParseOptions.defaults().setIncluder(new HoconValue.IgnoringIncluder()));
+        return ConfigFactory.parseString(text, ConfigParseOptions.defaults().setIncluder(new IgnoringIncluder()));
     }
 
     private static Map<String, ConfigValue> values(String text) {

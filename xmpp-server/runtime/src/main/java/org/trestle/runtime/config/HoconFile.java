@@ -34,7 +34,7 @@ import org.trestle.auth.csv.TextDecoder;
 final class HoconFile {
     static final int MAX_FILE_BYTES = 4 << 20;
     private static final int MAX_INCLUDE_DEPTH = 16;
-    private static final Pattern LINE_END = Pattern.compile("\r+\n|[\r\u0085\u2028\u2029]");
+    private static final Pattern LINE_END = Pattern.compile("(?<!\r)\r++\n|[\r\u0085\u2028\u2029]");
 
     /**
      * The names of the configuration files that have been read. They are tracked here because the HOCON library records
@@ -97,6 +97,11 @@ final class HoconFile {
             throw new ConfigurationException(file + ": this file is larger than " + (MAX_FILE_BYTES >> 20)
                     + " MiB, which is too large for a configuration file");
         }
+        return text(file, bytes);
+    }
+
+    /** Like {@link #decode}, for a file whose size the caller has checked. */
+    static String text(String file, byte[] bytes) throws ConfigurationException {
         String text = LINE_END.matcher(TextDecoder.decode(bytes)).replaceAll("\n");
         int zero = text.indexOf('\0');
         if (zero >= 0) {

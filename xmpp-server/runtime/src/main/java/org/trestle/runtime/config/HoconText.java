@@ -25,7 +25,7 @@ record HoconText(String name, String text, String outline) {
 
     private static final Pattern STRING_OR_COMMENT =
             Pattern.compile("\"{3}(?s:.*?)(?:\"{3,}|\\z)|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"?|(?:#|//)(?<comment>.*)");
-    private static final Pattern PUNCTUATION = Pattern.compile("[^\\p{L}\\p{N} ]");
+    private static final Pattern NO_SPACE = Pattern.compile("[^\\h]");
 
     /** A mistake, which is at the end of the pattern's first match in the outline. */
     record Slip(Pattern pattern, String problem) {
@@ -65,13 +65,18 @@ record HoconText(String name, String text, String outline) {
             outline.append(text, outline.length(), token.start());
             String comment = token.group("comment");
             if (comment == null) {
-                outline.append(PUNCTUATION
-                        .matcher(token.group())
-                        .replaceAll(each -> "_".repeat(each.group().length())));
+                for (int at = token.start(); at < token.end(); at = outline.length()) {
+                    int next = text.codePointAt(at);
+                    if (next == ' ' || Character.isLetterOrDigit(next)) {
+                        outline.appendCodePoint(next);
+                    } else {
+                        outline.repeat('_', Character.charCount(next));
+                    }
+                }
                 outline.setCharAt(token.start(), '"');
                 outline.setCharAt(token.end() - 1, '"');
             } else {
-                outline.append(comment.matches("[^\\h].*") ? "##" : "#");
+                outline.append(NO_SPACE.matcher(comment).lookingAt() ? "##" : "#");
                 outline.append(" ".repeat(token.end() - outline.length()));
             }
         }

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The operator's terminal at the other end of the console socket. */
 final class RemoteTerminal implements Terminal {
+    private static final int MAX_OUTPUT_FRAME_BYTES = 1 << 20;
+
     private final SocketChannel channel;
     private String folder = "/";
 
@@ -46,7 +48,14 @@ final class RemoteTerminal implements Terminal {
 
     @Override
     public void out(String text) throws IOException {
-        ConsoleFrames.send(channel, ConsoleFrames.OUT, text);
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        int sent = 0;
+        // Even an empty text is sent, because it checks the connection.
+        do {
+            int end = Math.min(bytes.length, sent + MAX_OUTPUT_FRAME_BYTES);
+            ConsoleFrames.send(channel, ConsoleFrames.OUT, Arrays.copyOfRange(bytes, sent, end));
+            sent = end;
+        } while (sent < bytes.length);
     }
 
     @Override
