@@ -3,11 +3,13 @@ package org.trestle.node;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.certificates.CertificateReloader;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.base.time.Timers;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.operations.cluster.ReadinessMonitor;
@@ -45,12 +47,17 @@ final class Node implements AutoCloseable {
 
     /** Starts a node. On failure, everything that had already started is stopped. */
     static Node start(NodeOptions options) throws StartException {
+        return start(options, UnaryOperator.identity());
+    }
+
+    /** @param timers wraps the timers of everything but the cluster itself, so that a test can run periodic tasks early */
+    static Node start(NodeOptions options, UnaryOperator<Timers> timers) throws StartException {
         Node node = new Node(options);
         try {
             if (options.cluster().placement().witness()) {
                 node.commands = WitnessWiring.start(options, node.started, node.startup, task -> node.renewal = task);
             } else {
-                node.build();
+                node.build(timers);
             }
             return node;
         } catch (StartException failed) {
@@ -91,9 +98,10 @@ final class Node implements AutoCloseable {
         renewal.run();
     }
 
-    private void build() throws StartException, IOException, PkiException, ConfigurationException, ConsoleException {
+    private void build(UnaryOperator<Timers> timers)
+            throws StartException, IOException, PkiException, ConfigurationException, ConsoleException {
         OutboundHttpOptions.read(options.source()).install();
-        NodeCore core = new NodeCore(options, started);
+        NodeCore core = new NodeCore(options, started, timers);
         NodeRuntime runtime = core.runtime;
         NodeAuthentication access = core.access;
         XmppAndTurnWiring services = core.services;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeContext;
@@ -91,12 +92,12 @@ final class NodeCore {
     private final Timers timers;
     private final NodeSettingsAndKeyFiles ownFiles;
 
-    NodeCore(NodeOptions options, ReverseOrderCloser started)
+    NodeCore(NodeOptions options, ReverseOrderCloser started, UnaryOperator<Timers> wrapTimers)
             throws StartException, IOException, PkiException, ConsoleException {
         this.options = options;
         config = options.node();
         NodeHooks hooks = new NodeHooks(started::add);
-        runtime = new NodeRuntime(options, started);
+        runtime = new NodeRuntime(options, started, wrapTimers);
         started.add("the isolation of a trial", new TrialIsolation(runtime.cluster, config.data(), runtime.metrics));
         access = new NodeAuthentication(options, runtime, hooks, started);
         services = new XmppAndTurnWiring(options, runtime, access, hooks, started);

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -86,7 +87,7 @@ final class NodeRuntime {
     final ReplicatedStore store;
     final PostgresArchiveStorage database;
 
-    NodeRuntime(NodeOptions options, ReverseOrderCloser started)
+    NodeRuntime(NodeOptions options, ReverseOrderCloser started, UnaryOperator<Timers> wrapTimers)
             throws StartException, IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
         DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
@@ -135,7 +136,7 @@ final class NodeRuntime {
         TurnTls.load();
         Capabilities.commands(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
-        timers = cluster.timers();
+        timers = wrapTimers.apply(cluster.timers());
         started.add("cluster", () -> await(cluster.close()));
         NodeAddressUpdater.follow(config.node(), network, cluster);
         host = new LocalHostReporter(network);

@@ -18,8 +18,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.web.login.TestAdminAccounts;
+import org.trestle.base.time.Timers;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.peer.ConnectionPeer;
@@ -69,7 +71,11 @@ final class NodeUnderTest implements AutoCloseable {
     }
 
     NodeUnderTest start() throws Exception {
-        node = Node.start(NodeOptions.load(config, null));
+        return start(UnaryOperator.identity());
+    }
+
+    NodeUnderTest start(UnaryOperator<Timers> timers) throws Exception {
+        node = Node.start(NodeOptions.load(config, null), timers);
         return this;
     }
 
