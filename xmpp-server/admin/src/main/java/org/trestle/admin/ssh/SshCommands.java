@@ -22,6 +22,7 @@ import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.SecretFileParser;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
@@ -133,7 +134,9 @@ public final class SshCommands {
         List<String> words = request.arguments().subList(1, request.arguments().size());
         String text = String.join(" ", words);
         if (words.size() == 1 && text.indexOf(' ') < 0) {
-            text = TextDecoder.decode(request.terminal().file(text)).strip();
+            byte[] file = request.terminal().file(text);
+            SecretFileParser.requireSmall(file, "public keys", text);
+            text = TextDecoder.decode(file).strip();
             if (text.contains("\0")) {
                 throw new ConsoleException("the file is not UTF-8; " + TextDecoder.ADVICE);
             }

@@ -28,6 +28,8 @@ public final class SecretFileParser {
     private static final Pattern PEM_KEY = Pattern.compile("(?i)-----BEGIN [\\w ]*(PRIVATE|STATIC) KEY");
     private static final int MIN_RANDOM_KEY_CHARS = 16;
     private static final int SAMPLE_CHARS = 4096;
+    private static final int MAX_FILE_BYTES = 1 << 20;
+    private static final int MAX_SECRET_CHARS = 16 << 10;
 
     /**
      * What a file holds.
@@ -64,6 +66,7 @@ public final class SecretFileParser {
 
     /** Reads a secret that may be in use. It fails only if the file has no line that could be the secret. */
     public static Reading read(byte[] file, String secretName, String name) throws ConsoleException {
+        requireSmall(file, secretName, name);
         String text = TextDecoder.decode(file);
         List<String> lines = nonEmptyLines(text);
         int position = secretPosition(lines, secretName, name);
@@ -72,6 +75,10 @@ public final class SecretFileParser {
             throw SecretLookalike.ENCRYPTED.isIn(text)
                     ? notASecret(name, SecretLookalike.ENCRYPTED.description(), secretName)
                     : notUtf8(name, secretName);
+        }
+        if (line.length() > MAX_SECRET_CHARS) {
+            throw new ConsoleException("the " + secretName + " in " + name + " is longer than " + MAX_SECRET_CHARS
+                    + " characters; give the file that has only the " + secretName);
         }
         List<String> notes = lines.subList(position + 1, lines.size());
         SecretLookalike other = isInsistedOn(lines, position) ? null : SecretLookalike.of(line, notes);
@@ -85,6 +92,7 @@ public final class SecretFileParser {
 
     /** Reads a token, around which whitespace is harmless, and whose own format is checked. It is empty if the input is. */
     public static String token(byte[] file, String name) throws ConsoleException {
+        requireSmall(file, "token", name);
         return firstLine(file).isEmpty() ? "" : key(file, "token", name).secret();
     }
 
@@ -127,7 +135,19 @@ public final class SecretFileParser {
 
     /** Returns the first line that is not empty, without any check. Releases before 1.3.0 took that for the secret. */
     public static String firstLine(byte[] file) {
-        return nonEmptyLines(TextDecoder.decode(file)).stream().findFirst().orElse("");
+        return TextDecoder.decode(file)
+                .lines()
+                .filter(line -> !TextDecoder.trim(line).isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Refuses a file that is far too large for a secret or a list of keys, before its lines fill the heap. */
+    public static void requireSmall(byte[] file, String secretName, String name) throws ConsoleException {
+        if (file.length > MAX_FILE_BYTES) {
+            throw new ConsoleException(name + " is larger than " + (MAX_FILE_BYTES >> 20)
+                    + " MiB; give the file that has only the " + secretName);
+        }
     }
 
     private static List<String> nonEmptyLines(String text) {

@@ -50,6 +50,9 @@ final class PkiReader {
             "-----BEGIN (?<label>(?:[^-\\r\\n]|-(?!----))*+)(?:-----(?<content>(?:[^-]++|-(?!----))*+)-----END \\k<label>-----)?");
     private static final int SEQUENCE = 0x30;
 
+    /** The bundle of all public CAs has less than a tenth of this. */
+    private static final int MAX_FILE_BYTES = 4 << 20;
+
     /** The first bytes of JKS and JCEKS files. */
     private static final Set<String> JAVA_KEY_STORES = Set.of("feedfeed", "cececece");
 
@@ -64,6 +67,10 @@ final class PkiReader {
     static List<Object> read(String name, byte[] bytes) throws PkiException {
         if (bytes.length == 0) {
             throw new PkiException(name + " is empty");
+        }
+        if (bytes.length > MAX_FILE_BYTES) {
+            throw new PkiException(name + " is larger than " + (MAX_FILE_BYTES >> 20)
+                    + " MiB; give a file with only the keys and certificates that are needed");
         }
         // PEM is ASCII, so without the zeros it is the same in every encoding.
         String text = new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,7 @@ final class TokenCommands {
         byte[] file = named == null || isUrl(named)
                 ? typed.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
+        SecretFileParser.requireSmall(file, "key", Objects.requireNonNullElse(named, "the input"));
         Key key = key(file, named);
         key.requireUnambiguousOrInUse(TokenSettings.of(cluster.tables(), domain));
         return new TokenSettings(
