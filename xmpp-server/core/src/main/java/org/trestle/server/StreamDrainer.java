@@ -15,6 +15,7 @@ import org.trestle.base.budget.Priority;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.component.ComponentDrainer;
+import org.trestle.xmpp.component.ComponentFlusher;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -99,6 +100,7 @@ final class StreamDrainer {
     private @Nullable ComponentDrainer componentDrainer;
     private @Nullable String host;
     private @Nullable CompletableFuture<Void> shutdown;
+    private @Nullable CompletableFuture<Void> flush;
     private long shutdownDeadline;
     private Timers.@Nullable Timer next;
     private Instant startedAt = Instant.EPOCH;
@@ -332,6 +334,10 @@ final class StreamDrainer {
         if (!cluster.serving()) {
             return true;
         }
+        if (isFlushingComponents()) {
+            shutdownDeadline = timers.nanos() + SHUTDOWN_TIMEOUT.toNanos();
+            return false;
+        }
         int left = transfer.orphanedCount() + count(session -> session.isRestoring() || session.isResumable());
         if (timers.nanos() - shutdownDeadline >= 0) {
             LOG.warn("the transfer did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
@@ -351,6 +357,14 @@ final class StreamDrainer {
             componentDrainer.endStaying(STOPPING);
         }
         return components.interruptPlain(STOPPING);
+    }
+
+    /** Only the last node has to, because a standby otherwise takes over what waits for the components. */
+    private boolean isFlushingComponents() {
+        if (flush == null && cluster.members().otherServersUp().isEmpty()) {
+            flush = new ComponentFlusher(components, endpoints, timers).flush().toCompletableFuture();
+        }
+        return flush != null && !flush.isDone();
     }
 
     private int count(Predicate<ClientSession> filter) {

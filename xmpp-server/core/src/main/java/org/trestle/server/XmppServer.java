@@ -32,6 +32,7 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
 import org.trestle.store.Store;
+import org.trestle.xmpp.component.ComponentFlusher;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.endpoint.FederationService;
@@ -52,7 +53,7 @@ public final class XmppServer {
     public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     /** The longest that {@link #transferSessions} takes. */
-    public static final Duration TRANSFER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT;
+    public static final Duration TRANSFER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT.plus(ComponentFlusher.TIMEOUT);
 
     private static final Logger LOG = LoggerFactory.getLogger(XmppServer.class);
     static final String STOPPING = "this node is being stopped; connect to another node";

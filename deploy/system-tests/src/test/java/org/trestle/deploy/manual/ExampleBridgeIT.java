@@ -19,6 +19,7 @@ import org.jivesoftware.smack.packet.StanzaError;
 import org.jivesoftware.smackx.iqversion.VersionManager;
 import org.jivesoftware.smackx.muc.MultiUserChat;
 import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.jivesoftware.smackx.ping.PingManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -92,6 +93,9 @@ final class ExampleBridgeIT {
                                 .getVersion(),
                         "an IQ and its result pass between participants");
                 assertAllocations(alice);
+                assertTrue(
+                        PingManager.getInstanceFor(alice.connection()).ping(TestClient.jid(CALL + "/alice")),
+                        "an occupant's self-ping gets a result (XEP-0410)");
 
                 // A frozen node closes nothing, like a machine without power.
                 active.freeze();

@@ -3,6 +3,8 @@ package org.trestle.xmpp.component;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.base.budget.Priority;
 import org.trestle.cluster.api.Change;
@@ -16,6 +18,7 @@ import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
+import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.protocol.xml.Element;
 import org.trestle.xmpp.endpoint.ComponentTraffic;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
@@ -37,6 +40,8 @@ import org.trestle.xmpp.stream.component.ConnectorHandshake;
  * component's own domain, and those without a {@code to} address are for the server.
  */
 final class ComponentConnection extends Endpoint implements StanzaWrittenListener, ConnectorSessions.Connection {
+    private static final Logger LOG = LoggerFactory.getLogger(ComponentConnection.class);
+    private static final String PING_ID_PREFIX = "alive-";
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final String name;
@@ -271,6 +276,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             return;
         }
         context().tap().fromPeer(domain, stanza);
+        if (unread != null) {
+            unread.onReceived(stanza);
+        }
         Jid from = stanza.from();
         if (from != null && !from.domain().equals(domain.domain())) {
             context().meters().invalidFrom();
@@ -435,10 +443,38 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
             } else if (unread != null
                     && (isAborted || (stream().wasReset() && !isInterrupted))
                     && !stream().endedByPeer()) {
-                unread.returnAll((message, error) -> context().router().refuse(message, error, "", 0));
+                returnUnread(UnreadMessageTracker.UNREAD);
             }
         }
         announceClosed();
+    }
+
+    /** Returns the messages that a plain component may not have read, and reports those whose senders are no longer known. */
+    void returnUnread(StanzaError error) {
+        int forgotten = unread == null
+                ? 0
+                : unread.messages.drain(message -> context().router().refuse(message, error, "", 0));
+        if (forgotten > 0) {
+            traffic.onUntracked(forgotten);
+            LOG.warn(
+                    "component={} may not have read {} earlier messages, which were too many to be returned; a connector would prevent this",
+                    domain,
+                    forgotten);
+        }
+    }
+
+    /** Pings a plain component, whose answer shows that it has read everything. */
+    void askWhetherRead() {
+        if (unread != null && isOpen()) {
+            ping();
+            unread.awaitAnswerTo(PING_ID_PREFIX + pings);
+        }
+    }
+
+    /** Returns null once {@link #askWhetherRead} has its answer, and otherwise a value that changes while the component works. */
+    @Nullable
+    Integer readingProgress() {
+        return unread != null && unread.awaitsAnswer() && isOpen() ? unread.progress() : null;
     }
 
     /** Called when every node has applied the removal of this connection from the directory. Thread-safe. */
@@ -477,7 +513,7 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
 
     @Override
     public void ping() {
-        deliver(Iq.of(Iq.Type.GET, server, domain, "alive-" + ++pings, PING), null);
+        deliver(Iq.of(Iq.Type.GET, server, domain, PING_ID_PREFIX + ++pings, PING), null);
     }
 
     @Override

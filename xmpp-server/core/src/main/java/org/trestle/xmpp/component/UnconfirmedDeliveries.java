@@ -25,6 +25,11 @@ final class UnconfirmedDeliveries {
     private long bytes;
     private int confirmed;
 
+    /** How many unconfirmed messages have made room for later ones, and the number of the last of them. */
+    private int forgotten;
+
+    private int lastForgotten;
+
     /** Creates those of a plain component. It confirms no single message, so the oldest make room, and its endpoint is charged. */
     UnconfirmedDeliveries() {
         this.bytesOfNode = null;
@@ -47,6 +52,7 @@ final class UnconfirmedDeliveries {
     /** Forgets the messages among the first {@code count} stanzas of the connection. */
     void confirm(int count) {
         confirmed = count;
+        forgotten = Math.clamp(lastForgotten - count, 0, forgotten);
         while (!entries.isEmpty() && entries.element().number - count <= 0) {
             remove();
         }
@@ -62,6 +68,8 @@ final class UnconfirmedDeliveries {
             return false;
         }
         while (bytesOfNode == null && bytes >= MAX_PLAIN_BYTES) {
+            lastForgotten = entries.element().number;
+            forgotten++;
             remove();
         }
         Entry entry = new Entry(number, kept, kept.footprint());
@@ -70,10 +78,14 @@ final class UnconfirmedDeliveries {
         return true;
     }
 
-    void drain(Consumer<Message> consumer) {
+    /** Passes on the messages, and returns how many earlier ones at most are unconfirmed too, but were forgotten. */
+    int drain(Consumer<Message> consumer) {
         while (!entries.isEmpty()) {
             consumer.accept(remove());
         }
+        int missing = forgotten;
+        forgotten = 0;
+        return missing;
     }
 
     private Message remove() {

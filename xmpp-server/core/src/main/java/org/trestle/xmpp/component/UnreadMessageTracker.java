@@ -1,6 +1,7 @@
 package org.trestle.xmpp.component;
 
-import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
 
@@ -9,7 +10,7 @@ import org.trestle.protocol.stanza.StanzaError;
  * component sends anything at least a tick later. Confined to the connection's event loop.
  */
 final class UnreadMessageTracker {
-    private static final StanzaError UNREAD = StanzaError.of(
+    static final StanzaError UNREAD = StanzaError.of(
                     StanzaError.Condition.RECIPIENT_UNAVAILABLE, "this component has stopped responding")
             .withUnknownOutcome();
 
@@ -21,6 +22,11 @@ final class UnreadMessageTracker {
     private int atLastTick;
     private int atEarlierTick;
     private long lastTickNanos;
+
+    /** The ID of the ping whose answer proves that everything before it was read, or null. */
+    private @Nullable String awaitedPing;
+
+    private int receivedSincePing;
 
     UnreadMessageTracker(long nowNanos) {
         lastTickNanos = nowNanos;
@@ -44,7 +50,28 @@ final class UnreadMessageTracker {
         lastTickNanos = nowNanos;
     }
 
-    void returnAll(BiConsumer<Stanza, StanzaError> bounces) {
-        messages.drain(each -> bounces.accept(each, UNREAD));
+    void awaitAnswerTo(String ping) {
+        awaitedPing = ping;
+    }
+
+    boolean awaitsAnswer() {
+        return awaitedPing != null;
+    }
+
+    void onReceived(Stanza stanza) {
+        if (awaitedPing != null) {
+            receivedSincePing++;
+            if (stanza instanceof Iq answer
+                    && !answer.isRequest()
+                    && answer.id().equals(awaitedPing)) {
+                awaitedPing = null;
+                messages.confirm(written);
+            }
+        }
+    }
+
+    /** Returns a value that changes while the component works towards the awaited ping. */
+    int progress() {
+        return written + receivedSincePing;
     }
 }

@@ -3,13 +3,17 @@ package org.trestle.xmpp.endpoint;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.stanza.Stanza;
 import org.trestle.protocol.stanza.StanzaError;
+import org.trestle.protocol.xml.Element;
+import org.trestle.protocol.xml.Namespaces;
 
 /** Names the cause of a stanza error for the operator. There is a fixed set of names, and none repeats the error's text. */
 public final class ReturnCause {
     public static final String NOT_CONNECTED_TEXT = "this component is not connected to any node";
     public static final String CONNECTION_LOST_TEXT = "this component has lost its connection";
     public static final String QUEUE_FULL_TEXT = "too much is queued for the recipient";
+    public static final String STOPPED_TEXT = "the server was stopped before this component had confirmed the stanza";
 
     /** The causes that are more exact than a condition of RFC 6120, by the beginnings of their texts. */
     private static final Map<String, String> BY_TEXT = Map.of(
@@ -30,6 +34,17 @@ public final class ReturnCause {
                 return each.getValue();
             }
         }
-        return condition.elementName();
+        return isStop(text) ? "server-stopped" : condition.elementName();
+    }
+
+    /** Returns whether this is the error for a stanza that waited for a component when the last node stopped. */
+    public static boolean isOfStop(Stanza stanza) {
+        Element error = stanza.isError() ? stanza.child("error", Namespaces.CLIENT) : null;
+        Element text = error == null ? null : error.child("text", Namespaces.STANZA_ERRORS);
+        return text != null && isStop(text.text());
+    }
+
+    private static boolean isStop(@Nullable String text) {
+        return text != null && text.startsWith(STOPPED_TEXT);
     }
 }

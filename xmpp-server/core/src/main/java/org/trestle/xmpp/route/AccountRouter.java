@@ -14,6 +14,7 @@ import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.stanza.Stanza;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.ReturnCause;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientSelectionMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
@@ -108,6 +109,9 @@ final class AccountRouter {
         Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
             routeMessageToAccount(to.bareJid(), message, envelope, excludedEndpoint);
+        } else if (stanza instanceof Message error && envelope.source() == null && ReturnCause.isOfStop(error)) {
+            // The stop ends the sender's session too, which has an acknowledgement of the lost message.
+            storeOrBounce(to.bareJid(), error, envelope);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {

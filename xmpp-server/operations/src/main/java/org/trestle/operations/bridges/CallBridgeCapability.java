@@ -59,7 +59,7 @@ public final class CallBridgeCapability {
                     "Stanzas over this node's connections of a call bridge or gateway, by `bridge` and `direction`. Its IQs with the server itself do not count.")
             .metric(
                     ComponentTraffic.RETURNED_METER,
-                    "Stanzas that this node has returned with an error, by `bridge`, their original `direction`, and `cause`: `not-connected`, `connection-lost`, `queue-full` or the error's condition.")
+                    "Stanzas that this node has returned with an error, by `bridge`, their original `direction`, and `cause`: `not-connected`, `connection-lost`, `queue-full`, `server-stopped` or the error's condition.")
             .metric(
                     ComponentTraffic.IQ_DURATION_METER,
                     "Time from the IQ request of a client on this node, or from a guest's admission request, until the answer of a call bridge or gateway, by `bridge`.")

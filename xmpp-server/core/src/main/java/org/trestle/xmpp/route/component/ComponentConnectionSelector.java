@@ -41,6 +41,8 @@ final class ComponentConnectionSelector {
     /** For each component, the number of stanzas that were returned since the last log message. */
     private final Map<String, Integer> bouncedCounts = new ConcurrentHashMap<>();
 
+    private volatile boolean isStopping;
+
     ComponentConnectionSelector(
             Cluster cluster,
             ConnectorLeases leases,
@@ -81,6 +83,15 @@ final class ComponentConnectionSelector {
                 ? cluster.directory().active(domain)
                 : ConnectorSessions.newestConnection(cluster.directory(), session);
         return active != null && active.connection().equals(connection.connection());
+    }
+
+    /** Records that the last node is stopping, so that no connection may be waited for any more. */
+    void markStopping() {
+        isStopping = true;
+    }
+
+    boolean isStopping() {
+        return isStopping;
     }
 
     boolean isOpenHere(ComponentConnectionEntry connection) {

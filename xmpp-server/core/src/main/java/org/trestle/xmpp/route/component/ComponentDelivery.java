@@ -31,6 +31,12 @@ public interface ComponentDelivery {
     /** Counts the stanzas from this node's senders that a component has not confirmed. Thread-safe. */
     CompletionStage<Long> backlog(String domain);
 
+    /**
+     * Returns the queued messages and requests to their senders, and from now on all further ones, because the last node is stopping.
+     * Completes with their number. Thread-safe.
+     */
+    CompletionStage<Long> returnQueued();
+
     /** Passes on what each event loop had queued for each component's domain at its latest tick. Thread-safe. */
     void forEachBacklog(BiConsumer<String, Backlog> consumer);
 

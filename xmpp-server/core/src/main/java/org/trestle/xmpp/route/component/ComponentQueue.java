@@ -138,6 +138,13 @@ final class ComponentQueue {
                     && session.lifecycle().hasEndedHere();
         }
 
+        boolean isOwedAnError() {
+            Stanza stanza = envelope.stanza();
+            boolean hasError =
+                    stanza instanceof Iq iq ? iq.isRequest() : stanza instanceof Message && !stanza.isError();
+            return hasError && !willBeResent() && !isRevoked();
+        }
+
         /** Presence is exempt, because the component must learn that its sender has left. */
         boolean isRevoked() {
             return envelope.source() != null
@@ -229,6 +236,9 @@ final class ComponentQueue {
                     && (services.transfers.isInterrupted(transfer) || services.connections.isClosed(transfer.to()))) {
                 rewind();
             }
+            if (services.connections.isStopping()) {
+                returnQueued();
+            }
             while (!unsent.isEmpty() && handleNext()) {
                 hasAwaitedReconnect &= !unsent.isEmpty();
             }
@@ -238,6 +248,29 @@ final class ComponentQueue {
         } finally {
             isAdvancing = false;
         }
+    }
+
+    /**
+     * Returns the messages and requests, which would be lost with the last node, and counts them. Answers and presence stay, because
+     * they have no error.
+     */
+    int returnQueued() {
+        removeConfirmed();
+        if (unconfirmed.stream().anyMatch(Entry::isOwedAnError)) {
+            rewind();
+        }
+        List<Entry> returned = unsent.stream().filter(Entry::isOwedAnError).toList();
+        unsent.removeAll(new HashSet<>(returned));
+        for (Entry each : returned) {
+            release(each, null)
+                    .refuse(
+                            each.mayArrive()
+                                    ? StanzaBouncer.SERVER_STOPPED.withUnknownOutcome()
+                                    : StanzaBouncer.SERVER_STOPPED,
+                            task -> ComponentRouter.execute(loop, task),
+                            error -> services.bounces.bounce(each.envelope, error));
+        }
+        return returned.size();
     }
 
     /** Sends, returns or discards the oldest unsent stanza. Returns false if it has to wait. */

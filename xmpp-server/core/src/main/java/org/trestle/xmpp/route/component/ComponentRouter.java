@@ -134,6 +134,14 @@ public final class ComponentRouter implements ComponentDelivery, ClusterSessionD
                 .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
     }
 
+    @Override
+    public CompletionStage<Long> returnQueued() {
+        connections.markStopping();
+        return queues.entrySet().stream()
+                .map(ofLoop -> CompletableFuture.supplyAsync(ofLoop.getValue()::returnQueued, ofLoop.getKey()))
+                .reduce(CompletableFuture.completedFuture(0L), (one, other) -> one.thenCombine(other, Long::sum));
+    }
+
     /** Sends the stanzas that need not wait any longer. */
     public void advanceQueues() {
         onEachLoop(LoopQueues::advance);

@@ -72,6 +72,12 @@ final class LoopQueues {
         List.copyOf(ofPools.values()).forEach(ComponentQueue::advance);
     }
 
+    long returnQueued() {
+        List<ComponentQueue> all = Stream.concat(ofComponents.values().stream(), ofPools.values().stream())
+                .toList();
+        return all.stream().mapToLong(ComponentQueue::returnQueued).sum();
+    }
+
     void advance(Jid call) {
         ComponentQueue queue = ofPools.get(PoolRouter.QueueKey.ofCall(call));
         if (queue != null) {

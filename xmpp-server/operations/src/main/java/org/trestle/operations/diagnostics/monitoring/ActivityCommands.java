@@ -68,12 +68,13 @@ public final class ActivityCommands implements Subsystem {
         if (!request.arguments().isEmpty()) {
             return events.search(request.argument(0), since, until);
         }
+        List<String> silent = new CopyOnWriteArrayList<>();
         return new ActivityReport.Log(
-                Await.done(monitor.log(), TIMEOUT).stream()
+                Await.done(monitor.log(silent::addAll), TIMEOUT).stream()
                         .filter(line -> !line.at().isBefore(since) && !line.at().isAfter(until))
                         .toList(),
                 null,
-                List.of(),
+                silent,
                 false,
                 false);
     }

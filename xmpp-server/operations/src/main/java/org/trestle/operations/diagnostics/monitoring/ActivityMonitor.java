@@ -143,9 +143,10 @@ public final class ActivityMonitor implements AutoCloseable {
         return query.query(LOG).thenApply(answers -> answers.rows());
     }
 
-    /** Returns the log lines of all nodes, the latest first. */
-    CompletionStage<List<RecentLogLine>> log() {
+    /** Returns the log lines of all nodes, the latest first, and passes on the nodes that did not answer. */
+    CompletionStage<List<RecentLogLine>> log(Consumer<List<String>> onSilent) {
         return query.query(LOG).thenApply(answers -> {
+            onSilent.accept(answers.unresponsive());
             List<RecentLogLine> lines = new ArrayList<>();
             answers.rows().forEach((node, rows) -> rows.forEach(row -> lines.add(RecentLogLine.of(node, row))));
             Collections.reverse(lines); // The stable sort keeps lines with equal timestamps in order.

@@ -93,7 +93,7 @@ final class ActivityReport {
                 text.append(line.at() + "  " + line.node() + "  " + (user == null ? line.level() + "  " : "")
                         + line.source() + "  " + TerminalEscaper.of(line.message()) + "\n");
             }
-            if (lines.isEmpty()) {
+            if (lines.isEmpty() && unresponsive.isEmpty()) {
                 text.append(
                         user == null
                                 ? "nothing was logged since the nodes started\n"

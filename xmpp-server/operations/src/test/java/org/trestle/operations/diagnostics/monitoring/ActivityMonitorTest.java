@@ -113,7 +113,8 @@ final class ActivityMonitorTest {
         }
         LoggerFactory.getLogger("org.trestle.test.Talk").error("too late");
         second.watch.logBuffer.add(new LogLine(Instant.parse("2126-11-21T15:30:00Z"), "info", "Life", "from afar"));
-        List<RecentLogLine> lines = first.watch.log().toCompletableFuture().join();
+        List<RecentLogLine> lines =
+                first.watch.log(silent -> {}).toCompletableFuture().join();
         assertEquals(ActivityMonitor.MAX_LOG_LINES, lines.size());
         assertEquals("node2 from afar", lines.get(0).node() + " " + lines.get(0).message());
         assertEquals(LogLine.MAX_MESSAGE_CHARS + 1, lines.get(1).message().length());
