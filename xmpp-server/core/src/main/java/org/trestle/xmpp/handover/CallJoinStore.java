@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.protocol.jid.Jid;
@@ -185,5 +186,11 @@ public final class CallJoinStore implements DirectedPresenceRecorder {
                 .map(join -> join.presence().withFrom(session.address()))
                 .findFirst()
                 .orElse(null);
+    }
+
+    @Override
+    public boolean isReasonOfHandover(String reason) {
+        return Stream.of(HandoverOutcome.values())
+                .anyMatch(each -> each.isRemoval() && each.reason().equals(reason));
     }
 }

@@ -30,4 +30,7 @@ public interface DirectedPresenceRecorder {
      */
     @Nullable
     StanzaError record(UserSession session, Presence presence, LongPredicate admitsGrowth);
+
+    /** Returns whether a handover gives this reason when it removes a participant. */
+    boolean isReasonOfHandover(String reason);
 }

@@ -153,7 +153,7 @@ public final class JoinedCalls {
         if (isAvailable) {
             onConfirmed(join, from, presence.content().hasChild("x", MUC_USER));
         } else if (!join.isFormer() && !(presence.isError() && join.state == State.JOINED)) {
-            if (isFromCluster && !presence.isError()) {
+            if (!presence.isError() && (isFromCluster || SessionEvents.isRemovalByHandover(session, presence))) {
                 SessionEvents.onRemovedByCluster(session, from, presence);
             } else if (!presence.isError()) {
                 record(from, () -> "was removed from " + from + " by the bridge" + reasonsOf(presence));
@@ -182,6 +182,13 @@ public final class JoinedCalls {
     /** Returns false if an unavailable broadcast or a block list has withdrawn the join. */
     public boolean isCurrent(Join join) {
         return session.presenceState().hasDirectedPresenceTo(join.requested);
+    }
+
+    /** Records the end of the session for each call that it was in. */
+    void onSessionEnded() {
+        byCall.values().stream()
+                .filter(join -> !join.isFormer() && isCurrent(join))
+                .forEach(join -> record(join.occupant, () -> SessionEvents.leftWithSession(join.occupant)));
     }
 
     /** Tells the bridge of a removal. */

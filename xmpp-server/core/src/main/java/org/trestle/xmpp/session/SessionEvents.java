@@ -105,7 +105,15 @@ final class SessionEvents {
     private static void record(
             Binding session, UserEventListener.Kind kind, EndpointContext context, Supplier<String> text) {
         FullJid jid = BareJid.of(session.account()).withResource(session.resource());
-        context.logins().userEvents().record(jid, context.priorities().of(jid) == Priority.ANONYMOUS, kind, text);
+        boolean isAnonymous = context.priorities().of(jid) == Priority.ANONYMOUS;
+        UserEventListener log = context.logins().userEvents();
+        log.record(jid, isAnonymous, kind, text);
+        for (Jid address : SessionAvailabilityCodec.components(session)) {
+            if (kind == UserEventListener.Kind.END && address.local() != null) {
+                log.recordInCall(
+                        jid, address, isAnonymous, UserEventListener.Kind.CALL, () -> leftWithSession(address));
+            }
+        }
     }
 
     private static String nameOf(NodeId node, Cluster cluster) {
@@ -118,10 +126,8 @@ final class SessionEvents {
 
     /** @param removal the unavailable presence that the cluster has sent in the name of the session's occupant */
     static void onRemovedByCluster(ClientSession session, Jid occupant, Presence removal) {
-        String cause = Optional.ofNullable(removal.child("x", MUC_USER))
-                .map(user -> user.child("item", MUC_USER))
-                .map(item -> item.child("reason", MUC_USER))
-                .map(reason -> reason.text().replaceFirst("^.*?, because ", ""))
+        String cause = reasonOf(removal)
+                .map(reason -> reason.replaceFirst("^.*?, because ", ""))
                 .orElse("the bridge had gone");
         record(
                 session,
@@ -129,6 +135,24 @@ final class SessionEvents {
                 UserEventListener.Kind.CALL,
                 () -> "was removed from " + occupant + " by the cluster, because " + cause);
         session.context().logins().userEvents().onRemovedByCluster(occupant.bare(), cause);
+    }
+
+    /** A handover runs on the node of the bridge's new instance, so its removals arrive like the bridge's own stanzas. */
+    static boolean isRemovalByHandover(ClientSession session, Presence removal) {
+        return reasonOf(removal)
+                .filter(session.sessionContext().recorder()::isReasonOfHandover)
+                .isPresent();
+    }
+
+    private static Optional<String> reasonOf(Presence removal) {
+        return Optional.ofNullable(removal.child("x", MUC_USER))
+                .map(user -> user.child("item", MUC_USER))
+                .map(item -> item.child("reason", MUC_USER))
+                .map(Element::text);
+    }
+
+    static String leftWithSession(Jid occupant) {
+        return "left " + occupant + ", because the session has ended";
     }
 
     static void onUnanswered(ClientSession session, Jid bridge) {

@@ -393,6 +393,10 @@ public final class SessionLifecycle {
         hasEndedHere = !isSuperseded();
         if (hasBegun && (hasEndedHere || !session.isResumable())) {
             SessionEvents.onEnded(session, endCause);
+            JoinedCalls calls = session.joinedCalls();
+            if (calls != null) {
+                calls.onSessionEnded();
+            }
         }
         if (session.isRestoring()) {
             session.runLater(this::establish); // Run the tasks that are waiting for the session to be restored.

@@ -2,6 +2,7 @@ package org.trestle.xmpp.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +16,8 @@ import org.trestle.protocol.stanza.Presence;
 import org.trestle.protocol.xml.Element;
 import org.trestle.server.Peer;
 import org.trestle.server.TestCluster;
+import org.trestle.xmpp.handover.HandoverOutcome;
+import org.trestle.xmpp.handover.Muc;
 import org.trestle.xmpp.stream.UserEventListener;
 
 final class SessionEventsTest {
@@ -135,5 +138,22 @@ final class SessionEventsTest {
         TestCluster.await(cluster.node(0).accounts.add(account, "secret", false));
         TestCluster.await(cluster.node(0).accounts.enable(account, false));
         assertEvents("end: ended: .* because the account was disabled.");
+    }
+
+    @Test
+    void aRemovalByAHandoverOnAnotherNodeIsTheClusters() throws Exception {
+        join();
+        String reason = HandoverOutcome.REFUSED.reason();
+        cluster.node(1).internals().router().route(Muc.removal(SEAT, alice.jid, reason), null);
+        assertEvents("call: was removed from " + SEAT + " by the cluster, because " + reason);
+        assertEquals(List.of(SEAT.bare() + ": " + reason), removals);
+    }
+
+    @Test
+    void theEndOfHerSessionIsADepartureFromHerCall() throws Exception {
+        join();
+        alice.closeStream();
+        cluster.settle();
+        assertTrue(events.contains("call: left " + SEAT + ", because the session has ended"), events::toString);
     }
 }

@@ -261,15 +261,7 @@ final class ComponentQueue {
         }
         List<Entry> returned = unsent.stream().filter(Entry::isOwedAnError).toList();
         unsent.removeAll(new HashSet<>(returned));
-        for (Entry each : returned) {
-            release(each, null)
-                    .refuse(
-                            each.mayArrive()
-                                    ? StanzaBouncer.SERVER_STOPPED.withUnknownOutcome()
-                                    : StanzaBouncer.SERVER_STOPPED,
-                            task -> ComponentRouter.execute(loop, task),
-                            error -> services.bounces.bounce(each.envelope, error));
-        }
+        returned.forEach(each -> refuse(each, StanzaBouncer.SERVER_STOPPED));
         return returned.size();
     }
 
@@ -357,10 +349,14 @@ final class ComponentQueue {
             ticket.release();
         } else {
             ticket.refuse(
-                    refused.mayArrive() && !refused.wasRefused ? StanzaBouncer.COMPONENT_LOST : error,
+                    refused.mayArrive() && !refused.wasRefused ? forUnknownOutcome(error) : error,
                     task -> ComponentRouter.execute(loop, task),
                     qualified -> services.bounces.bounce(refused.envelope, qualified));
         }
+    }
+
+    private static StanzaError forUnknownOutcome(StanzaError error) {
+        return error.equals(StanzaBouncer.SERVER_STOPPED) ? error.withUnknownOutcome() : StanzaBouncer.COMPONENT_LOST;
     }
 
     /** Answers the requests and joins that have waited for long. The component may have died, and their senders are waiting. */

@@ -105,7 +105,9 @@ final class StopOfLastNodeTest {
         alice.closeStream();
         stop();
         pass(6);
-        expectReturned(cluster.node(0).client("alice", "b").available(0));
+        Stanza stored = cluster.node(0).client("alice", "b").available(0).expect();
+        assertTrue(ReturnCause.isOfStop(stored), stored.content().xml());
+        assertEquals(CALL, stored.from());
     }
 
     @Test
