@@ -463,9 +463,9 @@ final class ComponentConnection extends Endpoint implements StanzaWrittenListene
         }
     }
 
-    /** Pings a plain component, whose answer shows that it has read everything. */
+    /** Pings a plain component that has got messages. Its answer shows that it has read everything. */
     void askWhetherRead() {
-        if (unread != null && isOpen()) {
+        if (unread != null && unread.messages.hasHadMessages() && isOpen()) {
             ping();
             unread.awaitAnswerTo(PING_ID_PREFIX + pings);
         }

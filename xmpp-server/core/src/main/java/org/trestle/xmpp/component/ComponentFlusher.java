@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.endpoint.ReturnCause;
 
 /**
  * Delivers or returns what waits for the components before the last node stops, because no other node takes that over. The components first
@@ -117,7 +117,7 @@ public final class ComponentFlusher {
                         "component={} has not answered a ping, so it may not have read its last messages",
                         connection.address());
                 hasReturned = true;
-                connection.returnUnread(StanzaBouncer.SERVER_STOPPED.withUnknownOutcome());
+                connection.returnUnread(ReturnCause.SERVER_STOPPED.withUnknownOutcome());
                 done.complete(null);
             } else {
                 timers.after(STEP, () -> connection.onLoop(this::poll));

@@ -29,6 +29,7 @@ final class UnconfirmedDeliveries {
     private int forgotten;
 
     private int lastForgotten;
+    private boolean hasHadMessages;
 
     /** Creates those of a plain component. It confirms no single message, so the oldest make room, and its endpoint is charged. */
     UnconfirmedDeliveries() {
@@ -43,6 +44,10 @@ final class UnconfirmedDeliveries {
     /** Returns the memory for which the endpoint is charged. */
     long footprint() {
         return bytesOfNode == null ? bytes : 0;
+    }
+
+    boolean hasHadMessages() {
+        return hasHadMessages;
     }
 
     boolean isEmpty() {
@@ -74,6 +79,7 @@ final class UnconfirmedDeliveries {
         }
         Entry entry = new Entry(number, kept, kept.footprint());
         entries.add(entry);
+        hasHadMessages = true;
         charge(entry.bytes);
         return true;
     }

@@ -13,7 +13,11 @@ public final class ReturnCause {
     public static final String NOT_CONNECTED_TEXT = "this component is not connected to any node";
     public static final String CONNECTION_LOST_TEXT = "this component has lost its connection";
     public static final String QUEUE_FULL_TEXT = "too much is queued for the recipient";
-    public static final String STOPPED_TEXT = "the server was stopped before this component had confirmed the stanza";
+    private static final String STOPPED_TEXT = "the server was stopped before this component had confirmed the stanza";
+
+    /** The error for a stanza that still waits for a component when the last node stops. */
+    public static final StanzaError SERVER_STOPPED =
+            StanzaError.of(StanzaError.Condition.RECIPIENT_UNAVAILABLE, STOPPED_TEXT);
 
     /** The causes that are more exact than a condition of RFC 6120, by the beginnings of their texts. */
     private static final Map<String, String> BY_TEXT = Map.of(
@@ -37,7 +41,7 @@ public final class ReturnCause {
         return isStop(text) ? "server-stopped" : condition.elementName();
     }
 
-    /** Returns whether this is the error for a stanza that waited for a component when the last node stopped. */
+    /** Returns whether a stanza is a {@link #SERVER_STOPPED} error. */
     public static boolean isOfStop(Stanza stanza) {
         Element error = stanza.isError() ? stanza.child("error", Namespaces.CLIENT) : null;
         Element text = error == null ? null : error.child("text", Namespaces.STANZA_ERRORS);

@@ -261,7 +261,7 @@ final class ComponentQueue {
         }
         List<Entry> returned = unsent.stream().filter(Entry::isOwedAnError).toList();
         unsent.removeAll(new HashSet<>(returned));
-        returned.forEach(each -> refuse(each, StanzaBouncer.SERVER_STOPPED));
+        returned.forEach(each -> refuse(each, ReturnCause.SERVER_STOPPED));
         return returned.size();
     }
 
@@ -356,7 +356,7 @@ final class ComponentQueue {
     }
 
     private static StanzaError forUnknownOutcome(StanzaError error) {
-        return error.equals(StanzaBouncer.SERVER_STOPPED) ? error.withUnknownOutcome() : StanzaBouncer.COMPONENT_LOST;
+        return error.equals(ReturnCause.SERVER_STOPPED) ? error.withUnknownOutcome() : StanzaBouncer.COMPONENT_LOST;
     }
 
     /** Answers the requests and joins that have waited for long. The component may have died, and their senders are waiting. */

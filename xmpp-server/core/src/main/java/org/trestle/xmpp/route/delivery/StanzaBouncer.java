@@ -34,8 +34,6 @@ public final class StanzaBouncer {
     public static final StanzaError COMPONENT_LOST = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             ReturnCause.CONNECTION_LOST_TEXT + "; this stanza may or may not have been delivered");
-    public static final StanzaError SERVER_STOPPED =
-            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, ReturnCause.STOPPED_TEXT);
     public static final StanzaError QUEUE_FULL =
             StanzaError.of(Condition.RESOURCE_CONSTRAINT, ReturnCause.QUEUE_FULL_TEXT + "; try again later");
     static final StanzaError RECIPIENT_MOVED = StanzaError.of(

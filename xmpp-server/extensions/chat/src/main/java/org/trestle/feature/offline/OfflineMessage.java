@@ -63,6 +63,9 @@ record OfflineMessage(
     /** The flag of a row that has a {@link SenderSequence} before its payload. */
     private static final int SEQUENCED = 16;
 
+    /** The flag of a message that the stop of the last node has returned to this account. */
+    private static final int ERROR = 32;
+
     OfflineMessage(Message message, Instant since, boolean dated) {
         this(message, since, dated, false);
     }
@@ -87,6 +90,7 @@ record OfflineMessage(
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0)
+                    | (message.isError() ? ERROR : 0)
                     | (dated ? DATED : 0)
                     | (restricted ? RESTRICTED : 0)
                     | (archived ? ARCHIVED : 0)
@@ -124,7 +128,8 @@ record OfflineMessage(
     private static OfflineMessage decode(DataInputStream in) throws IOException {
         int flags = in.readByte();
         Instant since = Instant.ofEpochMilli(in.readLong());
-        Message.Type type = (flags & CHAT) != 0 ? Message.Type.CHAT : Message.Type.NORMAL;
+        Message.Type ordinary = (flags & CHAT) != 0 ? Message.Type.CHAT : Message.Type.NORMAL;
+        Message.Type type = (flags & ERROR) != 0 ? Message.Type.ERROR : ordinary;
         Jid to = jid(text(in));
         Jid from = jid(text(in));
         String id = text(in);

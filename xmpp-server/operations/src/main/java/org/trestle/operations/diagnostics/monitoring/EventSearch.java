@@ -1,6 +1,7 @@
 package org.trestle.operations.diagnostics.monitoring;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -93,7 +94,8 @@ final class EventSearch {
         BridgeJournal recorded = Await.done(journal.ofBridges(), Await.CHANGE_TIMEOUT);
         return recorded.lines(addresses).reversed().stream()
                 .filter(line -> !line.at().isBefore(since) && !line.at().isAfter(until))
-                .map(line -> new RecentLogLine(line.at(), CLUSTER, "info", line.type(), line.text()))
+                .map(line -> new RecentLogLine(
+                        line.at().truncatedTo(ChronoUnit.MILLIS), CLUSTER, "info", line.type(), line.text()))
                 .toList();
     }
 
