@@ -73,12 +73,6 @@ public final class Journal implements AutoCloseable {
     record Collected(List<JournalEntry> entries, List<String> silent) {}
 
     /**
-     * @param ended the oldest first
-     * @param silent the names of the nodes that did not respond, so that the calls of their users may be missing
-     */
-    public record EndedCallsReport(List<EndedCalls> ended, List<String> silent) {}
-
-    /**
      * @param names maps a node ID to the name that operators know
      * @param files runs file operations, one at a time
      */
@@ -248,17 +242,6 @@ public final class Journal implements AutoCloseable {
      */
     public void onRemovedFromCall(Jid call, String cause) {
         endedCalls.onRemoved(call, cause);
-    }
-
-    /** Asks all nodes for the calls that have ended since that time. */
-    public CompletionStage<EndedCallsReport> endedCalls(Instant since) {
-        return collect()
-                .thenApply(all -> new EndedCallsReport(
-                        new Timeline(all.entries())
-                                .endedCalls().stream()
-                                        .filter(each -> !each.at().isBefore(since))
-                                        .toList(),
-                        all.silent()));
     }
 
     /** Asks all nodes for their entries about call bridges. */
