@@ -1,5 +1,6 @@
 package org.trestle.deploy.hostile;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,9 @@ import org.trestle.deploy.support.Ports;
 import org.trestle.deploy.support.ProcessCluster;
 import org.trestle.deploy.support.TestResources;
 import org.trestle.deploy.support.client.TestClient;
+import org.trestle.turn.probe.AllocationProbe;
+import org.trestle.turn.probe.ProbeLogin;
+import org.trestle.turn.probe.ProbeTarget;
 
 /**
  * A node that runs out of file descriptors keeps serving its clients, logs the problem, does not spin, and recovers.
@@ -41,6 +46,8 @@ final class DescriptorsIT {
     /** The connections per source address, which must stay below the limit on unauthenticated connections. */
     private static final int FROM_ONE_ADDRESS = 80;
 
+    private static final ProbeLogin CALLER = new ProbeLogin("caller", "Zr0PqA7mXc4k");
+
     private final TestResources closing = new TestResources();
     private Path directory;
     private NodeProcess node;
@@ -58,6 +65,8 @@ final class DescriptorsIT {
             node.commandWithInput(
                     name + "'s\n", "xmpp", "user", "add", name + "@" + ProcessCluster.DOMAIN, "--password-file", "-");
         }
+        node.commandWithInput(
+                CALLER.password() + "\n", "turn", "credentials", "add", CALLER.username(), "--password-file", "-");
     }
 
     @AfterEach
@@ -85,6 +94,16 @@ final class DescriptorsIT {
         node.awaitLogged(EXHAUSTED.formatted(node.clientPort()), Await.TIMEOUT);
 
         exchange(alice, bob, "while nothing can be opened");
+        AllocationProbe.Result allocation = new AllocationProbe(new SecureRandom())
+                .run(
+                        new ProbeTarget(
+                                "node1",
+                                new InetSocketAddress(node.address(), node.turnPort()),
+                                ProbeTarget.Protocol.UDP),
+                        CALLER);
+        // A file may just have become free.
+        assertTrue(allocation.code() == 508 || allocation.allocated(), allocation::message);
+        assertEquals(List.of(), node.logged("selector loop|restart pending"));
         String received = node.tryCommand("xmpp", "doctor").text();
         assertTrue(
                 received.startsWith("FAILURE: this node has ") && received.contains(" file descriptors in use"),
