@@ -2,14 +2,14 @@ package org.trestle.net;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import javax.crypto.KDF;
+import javax.crypto.spec.HKDFParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SSLKeyException;
 import javax.net.ssl.SSLSession;
-import org.bouncycastle.crypto.ExtendedDigest;
-import org.bouncycastle.crypto.digests.SHA256Digest;
-import org.bouncycastle.crypto.digests.SHA384Digest;
-import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
-import org.bouncycastle.crypto.params.HKDFParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,23 +49,25 @@ public final class TlsExporter {
      * 7.5). {@link ExporterSecrets} captures that secret from BoringSSL.
      */
     public static byte[] data(byte[] exporterSecret) {
-        ExtendedDigest hash = exporterSecret.length == SHA384_OCTETS ? new SHA384Digest() : new SHA256Digest();
-        byte[] nothing = new byte[hash.getDigestSize()];
-        hash.doFinal(nothing, 0);
-        byte[] derived = expanded(hash, exporterSecret, LABEL, nothing, nothing.length);
-        return expanded(hash, derived, "exporter", nothing, OCTETS);
+        String bits = exporterSecret.length == SHA384_OCTETS ? "384" : "256";
+        try {
+            KDF hkdf = KDF.getInstance("HKDF-SHA" + bits);
+            byte[] nothing = MessageDigest.getInstance("SHA-" + bits).digest();
+            byte[] derived = expanded(hkdf, exporterSecret, LABEL, nothing, nothing.length);
+            return expanded(hkdf, derived, "exporter", nothing, OCTETS);
+        } catch (GeneralSecurityException impossible) {
+            throw new IllegalStateException("cannot derive the channel binding with HKDF-SHA" + bits, impossible);
+        }
     }
 
     /** Computes HKDF-Expand-Label (RFC 8446 7.1). */
-    private static byte[] expanded(ExtendedDigest hash, byte[] secret, String label, byte[] context, int octets) {
+    private static byte[] expanded(KDF hkdf, byte[] secret, String label, byte[] context, int octets)
+            throws GeneralSecurityException {
         byte[] name = ("tls13 " + label).getBytes(StandardCharsets.US_ASCII);
         ByteBuffer info = ByteBuffer.allocate(4 + name.length + context.length);
         info.putShort((short) octets).put((byte) name.length).put(name);
         info.put((byte) context.length).put(context);
-        HKDFBytesGenerator generator = new HKDFBytesGenerator(hash);
-        generator.init(HKDFParameters.skipExtractParameters(secret, info.array()));
-        byte[] output = new byte[octets];
-        generator.generateBytes(output, 0, octets);
-        return output;
+        return hkdf.deriveData(
+                HKDFParameterSpec.expandOnly(new SecretKeySpec(secret, "Generic"), info.array(), octets));
     }
 }
