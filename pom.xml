@@ -415,6 +415,7 @@
           </exclusion>
         </exclusions>
       </dependency>
+      <!-- Only Helm in the system tests needs JNA. -->
       <dependency>
         <groupId>net.java.dev.jna</groupId>
         <artifactId>jna</artifactId>

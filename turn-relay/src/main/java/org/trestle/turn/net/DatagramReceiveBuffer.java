@@ -1,6 +1,5 @@
 package org.trestle.turn.net;
 
-import com.sun.jna.Memory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.unix.Buffer;
@@ -37,23 +36,12 @@ final class DatagramReceiveBuffer {
     private int streamEnd;
 
     DatagramReceiveBuffer() {
-        ByteBuffer memory = allocateUntouched(SLOTS * STRIDE).order(ByteOrder.nativeOrder());
+        // A zeroed buffer would cost 17 MB on a node with two event loops.
+        ByteBuffer memory =
+                CLibrary.allocateUntouched((long) SLOTS * STRIDE).asByteBuffer().order(ByteOrder.nativeOrder());
         address = Buffer.memoryAddress(memory);
         bytes = Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(memory));
         bytes.setIndex(0, bytes.capacity());
-    }
-
-    /**
-     * Allocates native memory without writing to it, so that unused pages occupy no physical memory. If JNA is
-     * unavailable, it falls back to {@link ByteBuffer#allocateDirect}. That method zeroes every page, which costs 17 MB
-     * on a node with two event loops.
-     */
-    private static ByteBuffer allocateUntouched(int size) {
-        try {
-            return new Memory(size).getByteBuffer(0, size);
-        } catch (LinkageError noNativeParts) {
-            return ByteBuffer.allocateDirect(size);
-        }
     }
 
     /** Returns the buffer that contains all slots. The datagram path passes around offsets into it. */

@@ -1,12 +1,10 @@
 package org.trestle.turn.net;
 
-import com.sun.jna.Native;
 import io.netty.channel.unix.Buffer;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.base.address.TransportAddress;
 
 /**
@@ -14,8 +12,6 @@ import org.trestle.base.address.TransportAddress;
  * one system call that netty lacks. Each event loop has one instance, which must be called only on that loop.
  */
 final class IcmpErrorQueue {
-    private static final Logger LOG = LoggerFactory.getLogger(IcmpErrorQueue.class);
-
     private static final int MSG_ERRQUEUE = 0x2000;
     private static final int MSG_DONTWAIT = 0x40;
     private static final int AF_INET = 2;
@@ -39,29 +35,11 @@ final class IcmpErrorQueue {
     private static final int DATA_BYTES = 16;
     private static final int CONTROL_HEADER = 16;
 
-    private static final boolean AVAILABLE = load();
-
     private final ByteBuffer memory =
             ByteBuffer.allocateDirect(DATA + DATA_BYTES).order(ByteOrder.nativeOrder());
     private final long address = Buffer.memoryAddress(memory);
 
-    /**
-     * The JNA binding to the C library. It is a separate class so that {@link IcmpErrorQueue} can still be loaded on
-     * hosts where JNA is unavailable.
-     */
-    private static final class Library {
-        private Library() {}
-
-        static {
-            Native.register(Library.class, "c");
-        }
-
-        static native long recvmsg(int fd, long message, int flags);
-
-        static boolean isFor64Bits() {
-            return Native.POINTER_SIZE == 8;
-        }
-    }
+    private final MemorySegment message = MemorySegment.ofBuffer(memory);
 
     /**
      * An ICMP error that a router or the peer's host sent about a datagram.
@@ -71,33 +49,6 @@ final class IcmpErrorQueue {
      * @param data the next hop's MTU if the datagram was too big, otherwise 0
      */
     record Icmp(TransportAddress peer, int type, int code, int data) {}
-
-    private static boolean load() {
-        // JNA unpacks its native library into the home directory, which services often lack. Use netty's directory
-        // instead.
-        if (System.getProperty("jna.tmpdir") == null) {
-            System.setProperty(
-                    "jna.tmpdir", System.getProperty("io.netty.native.workdir", System.getProperty("java.io.tmpdir")));
-        }
-        try {
-            if (Library.isFor64Bits()) {
-                return true;
-            }
-            LOG.info("ICMP errors from peers are not forwarded to clients: this is a 32-bit host");
-        } catch (LinkageError missing) {
-            LOG.info(
-                    "ICMP errors from peers are not forwarded to clients: the JNA library is missing or "
-                            + "cannot be loaded ({}); it needs a directory that allows execution for its native "
-                            + "code (-Djna.tmpdir=DIRECTORY)",
-                    missing.toString());
-        }
-        return false;
-    }
-
-    /** Returns whether the kernel's ICMP error queue can be read on this host. The first call may take 100 ms. */
-    static boolean available() {
-        return AVAILABLE;
-    }
 
     /**
      * Removes one entry from the error queue of a socket.
@@ -114,7 +65,7 @@ final class IcmpErrorQueue {
         memory.putInt(48, 0);
         memory.putLong(IOVEC, address + DATA);
         memory.putLong(IOVEC + 8, DATA_BYTES);
-        return Library.recvmsg(fd, address, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
+        return CLibrary.recvmsg(fd, message, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
     }
 
     /** Returns the entry that {@link #next} read, or null if it is not an ICMP error, for example a local error. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param relayIpv6 the same for IPv6
  * @param loops the number of event loops, each with its own listeners and allocations; usually one per processor core
  * @param socketBuffer the kernel buffer size per UDP socket and direction, in bytes; 0 for the kernel's default
- * @param icmp whether ICMP errors are forwarded to clients, if this host can read them
+ * @param icmp whether ICMP errors are forwarded to clients
  * @param limits the limits on client connections
  * @param proxies the addresses that must begin their TCP and TLS connections with a PROXY protocol version 2 header
  */

@@ -71,9 +71,7 @@ public final class UdpSocket implements EpollIoHandle {
         if (!ipv6) {
             clearDontFragment();
         }
-        this.errors = options.errors() && IcmpErrorQueue.available()
-                ? IcmpErrorReader.of(loop, socket, ipv6, receiver)
-                : null;
+        this.errors = options.errors() ? IcmpErrorReader.of(loop, socket, ipv6, receiver) : null;
     }
 
     /**
@@ -82,7 +80,7 @@ public final class UdpSocket implements EpollIoHandle {
      * @param shared whether other event loops listen on the same address (SO_REUSEPORT)
      * @param headroom whether each datagram needs writable bytes in front of it
      * @param runs whether datagrams of equal size may be sent and received as one message (UDP_SEGMENT and UDP_GRO)
-     * @param errors whether the receiver is notified of ICMP errors, if this host can read them
+     * @param errors whether the receiver is notified of ICMP errors
      * @param buffer the kernel buffer size for each direction, in bytes; 0 for the kernel's default
      */
     public record Options(boolean shared, boolean headroom, boolean runs, boolean errors, int buffer) {}

@@ -3,7 +3,6 @@ package org.trestle.turn.net;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -44,7 +43,6 @@ final class IcmpTest {
 
     @BeforeEach
     void start() throws Exception {
-        assumeTrue(IcmpErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
         relay = new TestRelay(1, NetLimits.DEFAULTS, null, 48_000);
         link = ClientConnection.udp(relay.udp);
         client = new TurnClient(link);

@@ -77,7 +77,6 @@ final class RelayIpv6Test {
 
     @Test
     void closedPeerPortIsReportedToTheClient() throws Exception {
-        assumeTrue(IcmpErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
         try (RefusingPort peer = RefusingPort.open(loopback);
                 ClientConnection link = ClientConnection.udp(relay.udp)) {
             TransportAddress closed = TransportAddress.of(peer.address());

@@ -101,11 +101,11 @@ final class EmulatedArmIT {
         }
     }
 
-    /** Netty and the relay fall back to Java code if a library does not load, so the requests alone would not show that. */
+    /** Netty falls back to Java code if a library does not load, so the requests alone would not show that. */
     private void assertNativeLibrariesAreLoaded() throws IOException {
         String mapped = Files.readString(Path.of("/proc", Long.toString(node.pid()), "maps"));
         for (String library :
-                List.of("qemu-aarch64", "native_epoll_aarch_64", "tcnative_linux_aarch_64", "libsqlitejdbc", "/jna")) {
+                List.of("qemu-aarch64", "native_epoll_aarch_64", "tcnative_linux_aarch_64", "libsqlitejdbc")) {
             assertTrue(mapped.contains(library), () -> library + " is not loaded:\n" + node.tail());
         }
     }

@@ -11,14 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses where libraries unpack their native code (sockets, BoringSSL, ICMP errors). This is the temporary directory,
+ * Chooses where libraries unpack their native code (sockets, BoringSSL). This is the temporary directory,
  * unless that is mounted noexec, as on hardened hosts. Must run before the first native library is loaded.
  */
 public final class NativeLibraryDirectory {
-    /**
-     * The system property that names the directory into which Netty unpacks native libraries. JNA is configured with
-     * the same directory.
-     */
+    /** The system property that names the directory into which Netty unpacks native libraries. */
     static final String PROPERTY = "io.netty.native.workdir";
 
     private static final Logger log = LoggerFactory.getLogger(NativeLibraryDirectory.class);
