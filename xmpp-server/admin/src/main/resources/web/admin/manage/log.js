@@ -1,8 +1,8 @@
 // The page for the recent log lines of all nodes.
-import {el} from '../../shared/dom.js';
+import {el, fill} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatLogTime, t} from '../../shared/i18n.js';
-import {button, card, identifier, showPage} from './ui/layout.js';
+import {button, card, identifier, showPage, silentNodes} from './ui/layout.js';
 import {pagedList, slice} from './ui/paged-list.js';
 
 /** @typedef {import('../api-types.js').LogLine} LogLine */
@@ -11,11 +11,16 @@ import {pagedList, slice} from './ui/paged-list.js';
 export function show(view) {
   /** @type {LogLine[] | null} The lines stay the same while the user reads and pages, until a refresh. */
   let lines = null;
+  const missing = el('div', {class: 'stack'});
   const list = pagedList({
     signal: view.signal, params: view.params, limit: 50,
     filters: [{name: 'search', label: t('log.search')}, {name: 'level', label: t('log.level'), options: [['', t('log.all')], ['warn', t('log.warnings')]]}],
     load: async (request, query) => {
-      lines ??= /** @type {LogLine[]} */ ((await query('xmpp log')).lines);
+      if (!lines) {
+        const result = await query('xmpp log');
+        fill(missing, silentNodes(result.unresponsive));
+        lines = /** @type {LogLine[]} */ (result.lines);
+      }
       const {search = '', level} = request.filters;
       return slice(lines.filter((line) => (!level || ['warn', 'error'].includes(line.level))
         && `${line.node} ${line.source} ${line.message}`.toLowerCase().includes(search.toLowerCase())), request);
@@ -31,5 +36,5 @@ export function show(view) {
     return list.refresh();
   };
   showPage(view, {title: t('nav.log'), lead: t('log.lead'), actions: [el('a', {class: 'button', href: '#/do/syslog/search'}, t('log.older')), button(t('refresh'), refresh)]},
-    card('', list.element));
+    card('', missing, list.element));
 }

@@ -1,12 +1,12 @@
 // The page for one user's logins, ended sessions, calls and returned stanzas on all nodes.
 import {el} from '../../shared/dom.js';
 import {emptyState, english} from '../../shared/components.js';
-import {formatList, t} from '../../shared/i18n.js';
-import {button, card, identifier, showPage, time} from './ui/layout.js';
+import {t} from '../../shared/i18n.js';
+import {button, card, identifier, showPage, silentNodes, time} from './ui/layout.js';
 import {loader} from './ui/loader.js';
 import {pagedList, slice} from './ui/paged-list.js';
 
-/** @typedef {{lines: import('../api-types.js').LogLine[], unresponsive?: string[], more?: boolean}} UserLog `xmpp log JID` */
+/** @typedef {{lines: import('../api-types.js').LogLine[], unresponsive?: string[], more?: boolean, expired?: boolean}} UserLog `xmpp log JID` */
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
@@ -16,9 +16,10 @@ export function show(view) {
     return;
   }
   const events = loader({signal, load: (query) => /** @type {Promise<UserLog>} */ (query('xmpp log', {jid})),
-    render: ({lines, unresponsive = [], more}) => [
-      unresponsive.length > 0 && el('p', {class: 'notice care'}, t('events.silent', {nodes: formatList(unresponsive)})),
+    render: ({lines, unresponsive = [], more, expired}) => [
+      silentNodes(unresponsive),
       (lines.length > 0 || !unresponsive.length) && eventList(lines, signal),
+      expired && el('p', {class: 'soft'}, t('events.expired')),
       more && el('p', {}, el('a', {href: `#/do/xmpp/log?${new URLSearchParams({jid})}`}, t('events.older')))]});
 
   showPage(view, {title: t('events'), lead: t('events.lead'), actions: [el('a', {class: 'button', href: '#/users'}, t('import.back')), button(t('refresh'), events.refresh)]},

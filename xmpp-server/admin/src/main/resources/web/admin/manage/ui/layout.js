@@ -1,7 +1,7 @@
 // The frame of a management page, and the small elements that all of these pages use.
 import {el, fill, fillIfChanged} from '../../../shared/dom.js';
 import {english, qualifyCommands} from '../../../shared/components.js';
-import {formatTime, t} from '../../../shared/i18n.js';
+import {formatList, formatTime, t} from '../../../shared/i18n.js';
 import {ApiError, explain, readOnly} from '../../api.js';
 import {commandDefinitions} from '../../commands/definitions.js';
 import {formOf, suggestedCommands} from '../../commands/suggestions.js';
@@ -92,6 +92,12 @@ export const yesOrNo = (value) => t(value ? 'yes' : 'no');
  * @param {string[]} notes
  */
 export const warnings = (notes) => (notes.length ? el('div', {class: 'notice care'}, ...notes.map((note) => el('p', {}, english(qualifyCommands(note))))) : null);
+
+/**
+ * Says that a log lacks the lines of the nodes that did not respond, if there are any.
+ * @param {string[]} [nodes]
+ */
+export const silentNodes = (nodes) => nodes && nodes.length > 0 && el('p', {class: 'notice care'}, t('events.silent', {nodes: formatList(nodes)}));
 
 /** The clause of a message that advises `--force`, with the punctuation before it. */
 const FORCE_ADVICE = /[;,.] (?:(?![;,.] ).)*--force(?:(?![;,.] ).)*/g;
