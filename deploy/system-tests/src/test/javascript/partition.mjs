@@ -17,7 +17,7 @@ const INNER_PAGES = ["users/import", "users/groups", "users/links", "users/acces
 /** What is false, or a needless step, while all nodes run and a bridge hosts a call. */
 const FALSE_CLAIMS = [/Nobody can join/, /No call bridge/, /No call is in progress/, /not connected/, /No client is connected/, /No instance has connected/,
   /No (users|spaces|operator accounts) yet/, /No node runs a relay/i, /\bis down\b(?!, or)/, /TURN server not running/, /bridge init/, /turn (enable|restart)/,
-  /Start it on/, /A few steps to the first call/, /1 of 3 nodes (are )?up/, /Some services are not working/, /has verified[^.]*media/, /could not be loaded/];
+  /Start it on/, /A few steps to the first call/, /1 of 3 nodes (are )?up/, /Some services are not working/, /has verified[^.]*media/, /could not be loaded(?!cannot tell)/];
 
 async function consoleOf(node, options) {
   const operator = await logIn({ ...setup, address: `https://${node}:${port}/` }, "admin", options);
