@@ -100,6 +100,7 @@ public final class AgreementWorkload {
         private Picture confirmed;
 
         private Picture asking;
+        private boolean hasLeft;
 
         Caller(String user) {
             client = Client.unrecorded(world, cluster, user, new Client.Login("call", " resume='true'", true), null);
@@ -120,10 +121,12 @@ public final class AgreementWorkload {
                 world.trace(() -> client.name + " waits for its connection");
             } else if (isAsking || (isChanging && !isInside())) {
                 asking = client.picture;
+                hasLeft = false;
                 client.send(
                         "<presence to='" + occupant + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>", null);
             } else if (isInside() && isChanging && !isRegular && world.chance(30)) {
                 confirmed = null;
+                hasLeft = true;
                 client.send("<presence type='unavailable' to='" + occupant + "'/>", null);
             } else if (isInside() && !(isRegular && answersSelfPings())) {
                 client.send("<message type='groupchat' id='m' to='" + call + "'><body>hello</body></message>", null);
@@ -145,7 +148,7 @@ public final class AgreementWorkload {
             }
             String type = stanza.attribute("type");
             String text = stanza.toString();
-            if (type == null && asking == client.picture) {
+            if (type == null && !hasLeft) {
                 confirmed = client.picture;
                 asking = null;
             } else if ("error".equals(type)) {
