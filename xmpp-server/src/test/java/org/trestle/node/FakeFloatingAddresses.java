@@ -29,7 +29,8 @@ final class FakeFloatingAddresses {
     }
 
     FloatingAddressQuery answerFor(Cluster member) {
-        return new FloatingAddressQuery(member, () -> hosts.getOrDefault(member.self(), HostReport.of(List.of())));
+        return new FloatingAddressQuery(
+                member, () -> hosts.getOrDefault(member.self(), new HostReport(List.of(), List.of(), true, true)));
     }
 
     /** Gives the hosts these addresses, and lets a minute pass. Only the first {@code withKeepalived} hosts run keepalived. */

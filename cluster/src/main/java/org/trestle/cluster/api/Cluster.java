@@ -41,32 +41,8 @@ public interface Cluster {
      */
     int LEVEL_ORDERED_HANDOVER = 10;
 
-    /**
-     * The first feature level at which a pool's record of a room changes only by what the bridge has confirmed. The other frames
-     * and row encodings of release 1.6.0 depend on it too.
-     */
-    int LEVEL_CONFIRMED_RECORDS = 12;
-
     /** The first feature level at which all members understand the frames and row encodings of release 1.7.0. */
     int LEVEL_DIRECT_BRIDGES = 13;
-
-    /** From this level on, every node counts the traffic of components. */
-    int LEVEL_COMPONENT_TRAFFIC = LEVEL_DIRECT_BRIDGES;
-
-    /** From this level on, a call bridge or gateway can have two valid secrets. */
-    int LEVEL_SECRET_ROTATION = LEVEL_DIRECT_BRIDGES;
-
-    /** Every member compares the list of members that a bridge's instance returns with the record of that room. */
-    int LEVEL_MEMBER_CHECK = LEVEL_DIRECT_BRIDGES;
-
-    /** Every member reports whether its host could take over a floating address, and the cluster records those addresses. */
-    int LEVEL_HOST_REPORTS = LEVEL_DIRECT_BRIDGES;
-
-    /** Every member's relay knows the quotas of the credentials that a call bridge has requested. */
-    int LEVEL_BRIDGE_RELAY_SHARES = LEVEL_DIRECT_BRIDGES;
-
-    /** Every member delivers the offline messages that wait on disk. */
-    int LEVEL_OFFLINE_OVERFLOW = LEVEL_DIRECT_BRIDGES;
 
     /** The first feature level at which all members understand the frames and row encodings of release 1.8.0. */
     int LEVEL_AGREED_CALLS = 14;

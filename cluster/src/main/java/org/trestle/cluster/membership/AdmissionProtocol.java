@@ -39,7 +39,7 @@ public final class AdmissionProtocol {
                 out.writeUTF(cluster.toString());
                 out.writeUTF(client.toString());
                 VersionedEncoding.bytes(out, request);
-                out.writeBoolean(true); // Release 1.6.0 reads this field, and ignores its value.
+                out.writeBoolean(true); // Release 1.7.0 reads this field, and ignores its value.
                 out.writeInt(level);
             });
         }

@@ -309,9 +309,6 @@ public final class TestCluster implements AutoCloseable {
         /** How long the other nodes have received nothing from this one. */
         public volatile Duration silence = Duration.ZERO;
 
-        /** Makes the server on this node behave as it does in a cluster with older members. */
-        public volatile int maxLevel = Integer.MAX_VALUE;
-
         /** The lease is in doubt, as after a pause, until this completes. */
         public volatile CompletableFuture<Void> leaseDecision = CompletableFuture.completedFuture(null);
 
@@ -497,7 +494,7 @@ public final class TestCluster implements AutoCloseable {
 
         @Override
         public int level() {
-            return Math.min(state.level(), maxLevel);
+            return state.level();
         }
 
         /** Allocates nothing, because the number of calls depends on the schedule and {@link #allocatedBytes} includes them. */

@@ -7,7 +7,6 @@ import org.trestle.auth.accounts.CredentialRevocations;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.budget.Principal;
-import org.trestle.base.budget.PrincipalClass;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -126,15 +125,6 @@ public record FeatureServices(
     public Principal principalOf(Jid address) {
         ConnectedPeer session = localSession(address);
         return session == null ? priorities().principal(address) : session.principal();
-    }
-
-    /** Returns the principal whose share of the relays is written into the TURN credentials for an address. */
-    public Principal relayPayerOf(Jid address) {
-        Principal payer = principalOf(address);
-        // An older relay would take a call bridge's share for that of an anonymous user.
-        return payer.type() == PrincipalClass.COMPONENT && cluster.level() < Cluster.LEVEL_BRIDGE_RELAY_SHARES
-                ? Principal.SERVER
-                : payer;
     }
 
     /**

@@ -128,8 +128,7 @@ final class CallReplay {
                 || !record.settings().isPersistent()
                 || record.isOpenAt(successor)
                 || record.participants().isEmpty()
-                || !MemberCheck.isUseful(
-                        record.settings(), services.instances().pools().cluster())) {
+                || !MemberCheck.isUseful(record.settings())) {
             return false;
         }
         if (!hasRequestedMembers) {

@@ -108,8 +108,7 @@ final class EmptyRoomRestoration {
                     if (isHome || settings.owner() == null) {
                         output.accept(visit.query(STORED_ID));
                     }
-                    if (settings.owner() != null
-                            && MemberCheck.isUseful(settings, instances.pools().cluster())) {
+                    if (settings.owner() != null && MemberCheck.isUseful(settings)) {
                         output.accept(MemberCheck.request(visit.visitor(), call, MemberCheck.ID));
                     }
                     return settings.owner() == null ? await(List.of(STORED_ID)) : visit();

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
@@ -23,10 +22,8 @@ final class MemberCheck {
     private MemberCheck() {}
 
     /** If the record omits members, the answer could exceed the size of a stanza, which would end the instance's stream. */
-    static boolean isUseful(CallSettings settings, Cluster cluster) {
-        return settings.members().size() >= MIN_MEMBERS
-                && !settings.isFullOfMembers()
-                && cluster.level() >= Cluster.LEVEL_MEMBER_CHECK;
+    static boolean isUseful(CallSettings settings) {
+        return settings.members().size() >= MIN_MEMBERS && !settings.isFullOfMembers();
     }
 
     static Iq request(Jid owner, Jid call, String id) {

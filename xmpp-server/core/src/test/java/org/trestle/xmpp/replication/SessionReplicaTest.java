@@ -17,7 +17,7 @@ import org.trestle.xmpp.endpoint.duplicate.DuplicateFilter;
 import org.trestle.xmpp.endpoint.duplicate.InboundJournal;
 import org.trestle.xmpp.endpoint.duplicate.ReplayJournal;
 
-/** The encodings that a node of release 1.6.0 writes and expects. */
+/** The encodings that a node of release 1.7.0 writes and expects. */
 final class SessionReplicaTest {
     private static final int HANDLED = 7;
     private static final int OFFSET = 2;

@@ -166,7 +166,7 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
         List<CompletionStage<BridgeMeasurement>> measurements =
                 addresses.stream().map(each -> measure(each, silentNodes)).toList();
         Map<String, CompletionStage<TrafficSummary>> counted = addresses.stream()
-                .filter(each -> ConnectorLeases.isComponent(each) && cluster.level() >= Cluster.LEVEL_COMPONENT_TRAFFIC)
+                .filter(ConnectorLeases::isComponent)
                 .collect(Collectors.toMap(each -> each, each -> countTraffic(each, silentNodes)));
         CompletionStage<BridgeJournal> collected = journal.ofBridges();
         CompletionStage<List<ConnectorNote>> notes = InactiveConnectors.notesOf(cluster, silentNodes::add);

@@ -83,9 +83,9 @@ final class DrainTargets implements RedirectTargets {
                 Stream.ofNullable(publicNames.of(cluster.self())));
     }
 
-    /** A node of release 1.6.0 does not report its hosts. Its public name is the one that the operator is told to certify. */
+    /** For a node that has not answered, this presumes its public name, which the operator is told to certify. */
     private List<String> certifiedHosts(Peer peer, @Nullable List<List<String>> update) {
-        return update == null || update.get(0).size() < 3
+        return update == null
                 ? Stream.ofNullable(publicNames.of(peer.id())).toList()
                 : List.of(update.get(0).get(2).split(" "));
     }

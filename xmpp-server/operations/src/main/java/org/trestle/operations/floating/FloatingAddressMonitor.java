@@ -99,7 +99,7 @@ public final class FloatingAddressMonitor implements AlarmTracker.Source, Subsys
         statuses = health.statuses();
         alarms = lasting(health);
         // A node that is alone may yet join a cluster or restore a backup, and has no use for the record.
-        if (servers.size() > 1 && cluster.serving() && cluster.level() >= Cluster.LEVEL_HOST_REPORTS) {
+        if (servers.size() > 1 && cluster.serving()) {
             store.add(addresses.of(cluster.self())).exceptionally(repeatedByTheNextPoll -> null);
         }
     }

@@ -1,7 +1,5 @@
 package org.trestle.operations.floating;
 
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -9,14 +7,12 @@ import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberReplies;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.ports.FloatingAddressStore;
 
 /** Asks the nodes which {@linkplain HostAddress#isFloating floating addresses} their hosts have now. Thread-safe. */
 public final class FloatingAddressQuery {
     private static final String REPORT_SUBJECT = "host-report";
-    private static final String ADDRESSES_SUBJECT = "floating-addresses";
 
     private final Cluster cluster;
     private final Supplier<HostReport> local;
@@ -31,11 +27,6 @@ public final class FloatingAddressQuery {
                 .register(
                         REPORT_SUBJECT,
                         request -> CompletableFuture.completedFuture(local.get().encode()));
-        cluster.rpc()
-                .register(
-                        ADDRESSES_SUBJECT,
-                        request -> CompletableFuture.completedFuture(
-                                String.join("\n", local.get().floating()).getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Returns whether this node knows of any floating address, without asking the others. */
@@ -47,21 +38,10 @@ public final class FloatingAddressQuery {
     public CompletionStage<FloatingAddresses> query() {
         return MemberQuery.servers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .ask(this::ask)
+                .call(cluster.rpc(), REPORT_SUBJECT, new byte[0], HostReport::decode)
                 .thenApply(replies -> new FloatingAddresses(
                         replies.answers(missing -> {}).stream()
                                 .collect(Collectors.toMap(MemberReplies.Answer::id, MemberReplies.Answer::value)),
                         store.all()));
-    }
-
-    private CompletionStage<HostReport> ask(NodeId node) {
-        if (cluster.level() >= Cluster.LEVEL_HOST_REPORTS) {
-            return cluster.rpc().call(node, REPORT_SUBJECT, new byte[0]).thenApply(HostReport::decode);
-        }
-        return cluster.rpc().call(node, ADDRESSES_SUBJECT, new byte[0]).thenApply(reply -> {
-            List<String> floating =
-                    new String(reply, StandardCharsets.UTF_8).lines().toList();
-            return HostReport.of(floating);
-        });
     }
 }

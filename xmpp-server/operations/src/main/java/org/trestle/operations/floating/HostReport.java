@@ -22,11 +22,6 @@ public record HostReport(List<String> floating, List<String> fixed, boolean serv
         fixed = List.copyOf(fixed);
     }
 
-    /** Describes a node that reports only its floating addresses. Nothing is refused because of what it does not report. */
-    public static HostReport of(List<String> floating) {
-        return new HostReport(floating, List.of(), true, true);
-    }
-
     /** A host that has a floating address without VRRP has another program that moves addresses. */
     boolean canTakeOver() {
         return runsVrrp || !floating.isEmpty();

@@ -76,8 +76,8 @@ final class AddressMoveHandlerTest {
         queries++;
         return CompletableFuture.completedFuture(new FloatingAddresses(
                 Map.of(
-                        first.id, HostReport.of(first.network().floating()),
-                        second.id, HostReport.of(second.network().floating())),
+                        first.id, new HostReport(first.network().floating(), List.of(), true, true),
+                        second.id, new HostReport(second.network().floating(), List.of(), true, true)),
                 List.of()));
     }
 

@@ -44,7 +44,6 @@ final class FloatingAddressMonitorTest {
     private final SimTimers timers = new SimTimers();
     private final LocalTables tables = new LocalTables(TableCatalog.CORE.with(
             Map.of(FloatingAddressStore.TABLE, TableKind.DURABLE_STATE, "draining", TableKind.LIVE_STATE)));
-    private int level = Cluster.CURRENT_LEVEL;
     private int requests;
     private final List<Member> members = List.of(new Member(1), new Member(2), new Member(3));
     private final Member first = members.get(0);
@@ -73,7 +72,7 @@ final class FloatingAddressMonitorTest {
                         case "self" -> id;
                         case "tables" -> tables;
                         case "serving" -> up;
-                        case "level" -> level;
+                        case "level" -> Cluster.CURRENT_LEVEL;
                         case "rpc" -> this;
                         case "members" -> new MemberView(id, peers());
                         case "status" ->
@@ -203,16 +202,6 @@ final class FloatingAddressMonitorTest {
         assertNotNull(health().objectionToDrain(first.id));
         assertNotNull(health().objectionToRestart(first.id));
         assertNull(health().objectionToDrain(second.id));
-    }
-
-    @Test
-    void duringAnUpgradeTheHoldersAreShownAndNothingIsRefused() {
-        level = Cluster.OLDEST_LEVEL;
-        gatherOnFirst();
-        members.forEach(member -> member.handlers.remove("host-report"));
-        assertEquals(List.of(), alarmsAfter(SETTLED));
-        assertEquals("10.0.0.33 on xmpp1", first.monitor.statuses().get(2).text());
-        assertNull(health().objectionToRestart(first.id));
     }
 
     @Test

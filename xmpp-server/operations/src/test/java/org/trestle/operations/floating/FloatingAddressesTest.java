@@ -17,8 +17,8 @@ final class FloatingAddressesTest {
     void eachNodeGetsAnAddressAlsoWhileOneHostHasTwo() {
         FloatingAddresses addresses = new FloatingAddresses(
                 Map.of(
-                        B, HostReport.of(List.of("192.0.2.10", "192.0.2.9")),
-                        C, HostReport.of(List.of("192.0.2.3", "2001:db8::3"))),
+                        B, new HostReport(List.of("192.0.2.10", "192.0.2.9"), List.of(), true, true),
+                        C, new HostReport(List.of("192.0.2.3", "2001:db8::3"), List.of(), true, true)),
                 List.of());
         assertEquals(
                 Map.of(A, List.of("192.0.2.9"), B, List.of("192.0.2.10"), C, List.of("192.0.2.3")),

@@ -140,11 +140,6 @@ public final class SecretRotationCommands {
                             + " retire-secret " + name + "\" first. \"" + kind.group
                             + " list --show-secrets\" shows both");
         }
-        if (cluster.level() < Cluster.LEVEL_SECRET_ROTATION) {
-            throw new ConsoleException(
-                    ErrorCategory.CONFLICT,
-                    "a member runs an earlier release, which accepts only one secret; upgrade all nodes. Nothing was changed");
-        }
         // The nodes and the operator tell the two secrets apart by their fingerprints.
         Secret next = given;
         while (next == null || (given == null && next.fingerprint().equals(current.fingerprint()))) {

@@ -136,7 +136,7 @@ public final class ReplayJournal {
     public void write(ByteBuf out) {
         StanzaCodec.number(out.writeInt(offset), entries.size());
         entries.forEach(each -> each.write(out));
-        StanzaCodec.number(out, 0); // Release 1.6.0 reads a number of marks here.
+        StanzaCodec.number(out, 0); // Release 1.7.0 reads a number of marks here.
     }
 
     public static ReplayJournal read(ByteBuf in) {

@@ -72,7 +72,7 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
 
     @Override
     public boolean canOverflow(Message message) {
-        return overflow.isEnabled() && message.payload().length <= MAX_ATOMIC_PAYLOAD_BYTES;
+        return message.payload().length <= MAX_ATOMIC_PAYLOAD_BYTES;
     }
 
     @Override
@@ -134,16 +134,12 @@ final class OfflineArchivedMessageStore implements ArchivedOfflineMessageSink {
                         : store.add(account, id, copy, null);
         return added == null
                 ? commitOverflow(account.toString(), id, copy)
-                : added.exceptionallyCompose(
-                        failed -> overflow.isEnabled() && CommitFailureStanzaErrors.isStateFull(failed)
-                                ? commitOverflow(account.toString(), id, copy)
-                                : CompletableFuture.failedFuture(failed));
+                : added.exceptionallyCompose(failed -> CommitFailureStanzaErrors.isStateFull(failed)
+                        ? commitOverflow(account.toString(), id, copy)
+                        : CompletableFuture.failedFuture(failed));
     }
 
     private CompletionStage<Tables.Outcome> commitOverflow(String account, String id, OfflineMessage copy) {
-        if (!overflow.isEnabled()) {
-            return CompletableFuture.completedFuture(null);
-        }
         return overflow.add(account, id, copy)
                 .thenCompose(outcome -> context.services().accounts().exists(account)
                         ? CompletableFuture.completedFuture(outcome)

@@ -85,7 +85,8 @@ public final class OfflineFeature implements Feature {
                 services.accounts()::isTemporary,
                 account -> isLoggingIn(services, account),
                 registry);
-        OfflineOverflowStore overflow = new OfflineOverflowStore(services.cluster(), services.store());
+        OfflineOverflowStore overflow =
+                new OfflineOverflowStore(services.cluster().tables(), services.store());
         OfflineDelivery delivery = new OfflineDelivery(context, store, overflow);
         context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable(

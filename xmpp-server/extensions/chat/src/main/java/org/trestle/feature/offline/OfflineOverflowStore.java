@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.budget.Principal;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -45,22 +44,16 @@ final class OfflineOverflowStore {
      */
     record Page(List<ArchiveRecord> records, boolean isLast, long markerVersion) {}
 
-    private final Cluster cluster;
     private final Tables tables;
     private final Store store;
 
-    OfflineOverflowStore(Cluster cluster, Store store) {
-        this.cluster = cluster;
-        this.tables = cluster.tables();
+    OfflineOverflowStore(Tables tables, Store store) {
+        this.tables = tables;
         this.store = store;
     }
 
     private static ArchiveIdentifier archive(String account) {
         return new ArchiveIdentifier(account, ArchiveIdentifier.OFFLINE);
-    }
-
-    boolean isEnabled() {
-        return cluster.level() >= Cluster.LEVEL_OFFLINE_OVERFLOW;
     }
 
     boolean isEmpty(String account) {

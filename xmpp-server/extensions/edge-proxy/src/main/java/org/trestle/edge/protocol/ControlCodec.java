@@ -152,7 +152,6 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                 out.writeLong(reply.clockMillis());
                 out.writeBoolean(reply.relaying());
                 out.writeBoolean(reply.foreign());
-                out.writeBoolean(true); // A node of release 1.6.0 reads here whether the edge checks logins.
             }
             case ControlMessage.CheckLogins check -> {
                 out.writeByte(CHECK_LOGINS);

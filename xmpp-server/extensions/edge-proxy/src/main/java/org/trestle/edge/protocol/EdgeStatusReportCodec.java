@@ -58,8 +58,7 @@ final class EdgeStatusReportCodec {
                                 () -> new RelayRefusals(activity(in), ControlMessageFieldCodec.text(in)))),
                 ControlMessageFieldCodec.list(
                         in, EdgeStatusReport.MAX_LOG_LINES, () -> ControlMessageFieldCodec.text(in)),
-                // An edge that ends its report here has the same greeting as a supported one, so it cannot be refused.
-                in.available() > 0 ? ControlMessageFieldCodec.text(in) : "");
+                ControlMessageFieldCodec.text(in));
     }
 
     private static void write(DataOutputStream out, Map<String, Long> counts) throws IOException {

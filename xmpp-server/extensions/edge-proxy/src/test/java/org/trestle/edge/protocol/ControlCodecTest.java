@@ -128,16 +128,6 @@ final class ControlCodecTest {
     }
 
     @Test
-    void theReportOfAnEarlierReleaseHasNoReloadWarning() {
-        ControlMessage status = new ControlMessage.Status(new EdgeStatusReport(
-                List.of(), List.of(), List.of(), Map.of(), EdgeStatusReport.RelayState.STOPPED, List.of(), ""));
-        byte[] shorter = Arrays.copyOf(encode(status), encode(status).length - 2);
-        shorter[3] -= 2;
-
-        assertEquals(status, decode(shorter));
-    }
-
-    @Test
     void aFrameOverTheLimitIsRefusedBeforeItIsBuffered() {
         assertNull(decode(new byte[] {0, 0, 4, 0}));
         assertThrows(CorruptedFrameException.class, () -> decode(new byte[] {0, 0, 4, 1}));

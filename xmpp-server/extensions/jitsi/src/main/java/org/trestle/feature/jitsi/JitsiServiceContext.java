@@ -105,7 +105,7 @@ public final class JitsiServiceContext {
     }
 
     public Principal relayPayer(Jid participant) {
-        return context.services().relayPayerOf(participant);
+        return context.services().principalOf(participant);
     }
 
     /**

@@ -176,6 +176,6 @@ public final class ExtDiscoFeature implements Feature {
                 .logins(
                         from.bare().toString(),
                         context.services().loginReference(from),
-                        context.services().relayPayerOf(from));
+                        context.services().principalOf(from));
     }
 }

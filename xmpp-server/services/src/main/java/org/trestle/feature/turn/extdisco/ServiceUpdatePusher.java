@@ -167,7 +167,7 @@ final class ServiceUpdatePusher {
         var logins = services.logins(
                 subscribe.requester().bare().toString(),
                 context.services().loginReference(subscribe.requester()),
-                context.services().relayPayerOf(subscribe.requester()));
+                context.services().principalOf(subscribe.requester()));
         List<Element> elements = new ArrayList<>();
         describe(elements, subscribe, changes.added(), logins, "add");
         describe(elements, subscribe, changes.modified(), logins, "modify");

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.base.budget.Principal;
-import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Stanza;
@@ -96,18 +95,13 @@ final class ExtDiscoTest {
     }
 
     @Test
-    void aCallBridgeHasItsOwnShareOnceEveryRelayKnowsIt() throws Exception {
+    void aCallBridgeHasItsOwnShare() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         Jid call = Jid.of("standup@" + bridge.jid);
         Iq request = Iq.of(Iq.Type.GET, call, Jid.of(TestCluster.DOMAIN), "1", services());
         bridge.send(request);
         bridge.expectIq(Iq.Type.RESULT, "1");
         assertEquals(Principal.component(bridge.jid.toString()), cluster.services.lastPayer);
-
-        cluster.node(0).maxLevel = Cluster.LEVEL_BRIDGE_RELAY_SHARES - 1;
-        bridge.send(request);
-        bridge.expectIq(Iq.Type.RESULT, "1");
-        assertEquals(Principal.SERVER, cluster.services.lastPayer);
     }
 
     @Test
