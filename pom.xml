@@ -57,7 +57,7 @@
 
     <archunit.version>1.5.1</archunit.version>
     <atomix.version>3.1.12</atomix.version>
-    <acme4j.version>4.0.0</acme4j.version>
+    <acme4j.version>5.1.0</acme4j.version>
     <awssdk.version>2.61.10</awssdk.version>
     <babbler.version>0.8.2</babbler.version>
     <blockhound.version>1.0.19.RELEASE</blockhound.version>
@@ -73,7 +73,7 @@
     <libidn.version>1.15</libidn.version>
     <whack.version>3.1.0</whack.version>
     <keycloak.version>26.7.3</keycloak.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
     <nimbus.version>11.39.1</nimbus.version>
     <jacoco.version>0.8.16</jacoco.version>
@@ -453,7 +453,7 @@
         <version>${config.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>

@@ -3,8 +3,6 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +10,12 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.RecordingTerminal;
 import org.trestle.runtime.shell.CommandLineInvocation;
 import org.trestle.turn.credentials.StaticUser;
+import tools.jackson.core.JsonParser;
 
 /** Tests that commands neutralize terminal control characters in names, and reject empty names. */
 final class HostileNamesTest {
@@ -99,9 +99,9 @@ final class HostileNamesTest {
         String json = run("turn", "credentials", "list", "--json");
         assertHarmless(json);
         List<String> strings = new ArrayList<>();
-        try (JsonParser parser = new JsonFactory().createParser(json)) {
+        try (JsonParser parser = Json.parser(json)) {
             while (parser.nextToken() != null) {
-                strings.add(String.valueOf(parser.getText()));
+                strings.add(String.valueOf(parser.getString()));
             }
         }
         assertTrue(strings.contains(NAME), "the same name in JSON");

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -22,11 +20,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.RecordingTerminal;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.CommandLineInvocation;
+import tools.jackson.core.JsonParser;
 
 /**
  * Every command, argument, flag, {@code --json} field and option of the last release still exists. The file
@@ -102,10 +102,10 @@ final class ReleasedSurfaceTest {
         RecordingTerminal terminal = new RecordingTerminal();
         commands.run(new CommandLineInvocation(program, typed), terminal);
         Set<String> places = new TreeSet<>();
-        try (JsonParser parser = new JsonFactory().createParser(terminal.shown())) {
+        try (JsonParser parser = Json.parser(terminal.shown())) {
             String result = "/commands/0/result";
             while (parser.nextToken() != null) {
-                String place = parser.getParsingContext().pathAsPointer().toString();
+                String place = parser.streamReadContext().pathAsPointer().toString();
                 if (place.startsWith(result)) {
                     places.add(place.substring(result.length()));
                 }

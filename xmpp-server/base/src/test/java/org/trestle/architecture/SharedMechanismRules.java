@@ -97,8 +97,8 @@ final class SharedMechanismRules {
             .that()
             .doNotHaveFullyQualifiedName("org.trestle.protocol.json.Json")
             .should()
-            .callConstructorWhere(DescribedPredicate.describe(
-                    "a JSON factory is created",
+            .callCodeUnitWhere(DescribedPredicate.describe(
+                    "a JSON factory is created or used",
                     call -> call.getTargetOwner().getSimpleName().equals("JsonFactory")))
             .because("Json has the factory");
 

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -50,6 +48,8 @@ import org.trestle.deploy.support.client.RawClient;
 import org.trestle.deploy.support.client.TestClient;
 import org.trestle.deploy.support.client.TestComponent;
 import org.trestle.deploy.support.client.WebApi;
+import org.trestle.protocol.json.Json;
+import tools.jackson.core.JsonParser;
 
 /** Data directories and backups that a released version wrote open completely in this version. */
 @Timeout(400)
@@ -865,10 +865,10 @@ final class ReleasedDataIT {
                 .lines()
                 .filter(line -> line.startsWith("# TYPE "))
                 .forEach(line -> present.add("metric " + line.split(" ")[2]));
-        try (JsonParser json = new JsonFactory().createParser(api.get("/api/openapi.json"))) {
+        try (JsonParser json = Json.parser(api.get("/api/openapi.json"))) {
             while (json.nextToken() != null) {
                 String[] place =
-                        json.getParsingContext().pathAsPointer().toString().split("/");
+                        json.streamReadContext().pathAsPointer().toString().split("/");
                 if (place.length == 4 && place[1].equals("paths")) {
                     present.add("route " + place[3].toUpperCase(Locale.ROOT) + " " + place[2].replace("~1", "/"));
                 }

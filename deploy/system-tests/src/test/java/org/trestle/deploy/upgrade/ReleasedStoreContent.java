@@ -4,10 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.deploy.support.NodeProcess;
 import org.trestle.deploy.support.client.AccountReader;
+import org.trestle.protocol.json.Json;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * The stored data that the released data directories of feature levels 5 to 12 and their backups have in common, as
@@ -32,19 +33,18 @@ final class ReleasedStoreContent {
 
     /** Reads the expected archives, and sets the passwords that the released data does not list. */
     ReleasedStoreContent(Path unpacked, NodeProcess node) throws IOException {
-        try (JsonParser json =
-                new JsonFactory().createParser(unpacked.resolve("expected.json").toFile())) {
+        try (JsonParser json = Json.parser(Files.readAllBytes(unpacked.resolve("expected.json")))) {
             while (json.nextToken() != null) {
                 String[] place =
-                        json.getParsingContext().pathAsPointer().toString().split("/");
+                        json.streamReadContext().pathAsPointer().toString().split("/");
                 if (place.length == 2 && place[1].equals("upload")) {
-                    uploadPath = json.getText();
+                    uploadPath = json.getString();
                 } else if (place.length == 4 && json.currentToken() == JsonToken.VALUE_STRING) {
                     List<String> messages = archives.computeIfAbsent(place[1], owner -> new ArrayList<>());
                     if (place[3].equals("0")) {
-                        messages.add(json.getText());
-                    } else if (!json.getText().equals("(retracted)")) {
-                        messages.set(messages.size() - 1, messages.get(messages.size() - 1) + " " + json.getText());
+                        messages.add(json.getString());
+                    } else if (!json.getString().equals("(retracted)")) {
+                        messages.set(messages.size() - 1, messages.get(messages.size() - 1) + " " + json.getString());
                     }
                 }
             }

@@ -1,20 +1,20 @@
 package org.trestle.operations.web;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.trestle.protocol.json.Json;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** A JSON document parsed into maps, lists and strings. */
 public record JsonTree(Object value) {
 
     public static JsonTree of(String text) throws IOException {
-        try (JsonParser json = new JsonFactory().createParser(text)) {
+        try (JsonParser json = Json.parser(text)) {
             json.nextToken();
             return new JsonTree(read(json));
         }
@@ -39,7 +39,7 @@ public record JsonTree(Object value) {
             }
             return elements;
         }
-        return json.getText();
+        return json.getString();
     }
 
     /** Returns the value at a path of member names, or an empty object if there is none. */

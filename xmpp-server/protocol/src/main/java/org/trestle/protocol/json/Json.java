@@ -1,32 +1,63 @@
 package org.trestle.protocol.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
+import java.io.InputStream;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
 public final class Json {
-    /** The one factory for all JSON. It is thread-safe, and nobody may change its settings. */
-    public static final JsonFactory FACTORY = new JsonFactory();
+    /** Limits a string in any input. A lower limit could make a stored row unreadable. */
+    private static final int MAX_STRING_CHARS = 20_000_000;
+
+    /**
+     * With these defaults, each thread has its own buffers, and UTF-8 output escapes the characters above U+FFFF, so that
+     * all releases write the same bytes. Thread-safe.
+     */
+    private static final JsonFactory FACTORY = JsonFactory.builderWithJackson2Defaults()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxStringLength(MAX_STRING_CHARS)
+                    .build())
+            .build();
 
     private static final int MAX_DEPTH = 20;
 
     /** A callback that writes the name/value pairs of a JSON object, or a whole value. */
     @FunctionalInterface
     public interface Members {
-        void write(JsonGenerator json) throws IOException;
+        void write(JsonGenerator json);
     }
 
     private Json() {}
+
+    /** Returns a parser, whose methods throw the unchecked {@link JacksonException} for invalid input. */
+    public static JsonParser parser(String text) {
+        return FACTORY.createParser(ObjectReadContext.empty(), text);
+    }
+
+    /** See {@link #parser(String)}. */
+    public static JsonParser parser(byte[] bytes) {
+        return FACTORY.createParser(ObjectReadContext.empty(), bytes);
+    }
+
+    /** See {@link #parser(String)}. The parser wraps a failure of the stream in a {@link JacksonIOException}. */
+    public static JsonParser parser(InputStream in) {
+        return FACTORY.createParser(ObjectReadContext.empty(), in);
+    }
 
     /** Serializes one object. */
     public static String object(Members members) {
@@ -64,10 +95,8 @@ public final class Json {
     /** Serializes one value as UTF-8. */
     public static byte[] bytes(Members content) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
+        try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
             content.write(json);
-        } catch (IOException inMemory) {
-            throw new IllegalStateException(inMemory);
         }
         return bytes.toByteArray();
     }
@@ -75,19 +104,17 @@ public final class Json {
     /** Serializes one value. */
     public static String serialize(Members content) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = FACTORY.createGenerator(text)) {
+        try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
             content.write(json);
-        } catch (IOException inMemory) {
-            throw new IllegalStateException(inMemory);
         }
         return text.toString();
     }
 
-    public static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+    public static void write(JsonGenerator json, @Nullable Object value) {
         if (value instanceof Map<?, ?> object) {
             json.writeStartObject();
             for (Map.Entry<?, ?> each : object.entrySet()) {
-                json.writeFieldName(String.valueOf(each.getKey()));
+                json.writeName(String.valueOf(each.getKey()));
                 write(json, each.getValue());
             }
             json.writeEndObject();
@@ -110,16 +137,16 @@ public final class Json {
 
     /** Parses an object. Returns null if the text is not a JSON object or is nested too deeply. */
     public static @Nullable Map<String, @Nullable Object> read(String text) {
-        try (JsonParser json = FACTORY.createParser(text)) {
+        try (JsonParser json = parser(text)) {
             return json.nextToken() == JsonToken.START_OBJECT ? object(json, 1) : null;
-        } catch (IOException notJson) {
+        } catch (JacksonException notJson) {
             return null;
         }
     }
 
-    private static @Nullable Object value(JsonParser json, int depth) throws IOException {
+    private static @Nullable Object value(JsonParser json, int depth) {
         if (depth > MAX_DEPTH) {
-            throw new IOException("JSON is nested too deeply");
+            throw new StreamReadException(json, "JSON is nested too deeply");
         }
         return switch (json.currentToken()) {
             case START_OBJECT -> object(json, depth + 1);
@@ -134,11 +161,11 @@ public final class Json {
             case VALUE_TRUE -> true;
             case VALUE_FALSE -> false;
             case VALUE_NULL -> null;
-            default -> json.getText();
+            default -> json.getString();
         };
     }
 
-    private static Map<String, @Nullable Object> object(JsonParser json, int depth) throws IOException {
+    private static Map<String, @Nullable Object> object(JsonParser json, int depth) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         while (json.nextToken() != JsonToken.END_OBJECT) {
             String name = json.currentName();

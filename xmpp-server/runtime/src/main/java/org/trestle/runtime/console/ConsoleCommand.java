@@ -1,6 +1,5 @@
 package org.trestle.runtime.console;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.runtime.shell.ConsoleException;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * A command that is ready to run; usually a {@link CommandDefinition} bound to its handler. The console, SSH, the HTTP
@@ -173,15 +173,15 @@ public record ConsoleCommand<R>(
     /** Renders the JSON Schema of a command's result as a value. */
     private static final class ResultSchema implements OutputSchema<OutputFields<?>> {
         @Override
-        public void write(JsonGenerator json, OutputFields<?> value) throws IOException {
+        public void write(JsonGenerator json, OutputFields<?> value) {
             json.writeStartObject();
             value.describe(json);
             json.writeEndObject();
         }
 
         @Override
-        public void describe(JsonGenerator json) throws IOException {
-            json.writeStringField("type", "object");
+        public void describe(JsonGenerator json) {
+            json.writeStringProperty("type", "object");
         }
     }
 }

@@ -1,7 +1,5 @@
 package org.trestle.runtime.console;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -11,6 +9,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Describes how a value of type {@code T} is rendered. Each field is declared once, with its JSON name and, if it has
@@ -46,18 +45,18 @@ public final class OutputFields<T> implements OutputSchema<T> {
     private record Field<T, V>(
             String label, String name, boolean optional, OutputSchema<V> schema, Getter<T, V> getter) {
 
-        void write(JsonGenerator json, T source) throws IOException {
+        void write(JsonGenerator json, T source) {
             V value = getter.of(source);
             if (value != null) {
-                json.writeFieldName(name);
+                json.writeName(name);
                 schema.write(json, value);
             } else if (!optional) {
-                json.writeNullField(name);
+                json.writeNullProperty(name);
             }
         }
 
-        void describe(JsonGenerator json) throws IOException {
-            json.writeObjectFieldStart(name);
+        void describe(JsonGenerator json) {
+            json.writeObjectPropertyStart(name);
             schema.describe(json);
             json.writeEndObject();
         }
@@ -175,7 +174,7 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     @Override
-    public void write(JsonGenerator json, T source) throws IOException {
+    public void write(JsonGenerator json, T source) {
         json.writeStartObject();
         for (Field<T, ?> field : fields) {
             field.write(json, source);
@@ -184,9 +183,9 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     @Override
-    public void describe(JsonGenerator json) throws IOException {
-        json.writeStringField("type", "object");
-        json.writeObjectFieldStart("properties");
+    public void describe(JsonGenerator json) {
+        json.writeStringProperty("type", "object");
+        json.writeObjectPropertyStart("properties");
         // Describe each JSON name only once. A field may be declared twice, with alternative labels for the text
         // output.
         Set<String> described = new HashSet<>();
@@ -202,7 +201,7 @@ public final class OutputFields<T> implements OutputSchema<T> {
                 .distinct()
                 .toList();
         if (!required.isEmpty()) { // Some JSON Schema versions forbid an empty list of required properties.
-            json.writeArrayFieldStart("required");
+            json.writeArrayPropertyStart("required");
             for (String name : required) {
                 json.writeString(name);
             }

@@ -1,19 +1,18 @@
 package org.trestle.runtime.console;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import tools.jackson.core.JsonGenerator;
 
 /** Describes how one type of value is rendered as JSON and as text, and provides its JSON Schema. */
 public interface OutputSchema<V> {
 
-    void write(JsonGenerator json, V value) throws IOException;
+    void write(JsonGenerator json, V value);
 
     /** Writes the members of the JSON Schema; the caller opens and closes the object. */
-    void describe(JsonGenerator json) throws IOException;
+    void describe(JsonGenerator json);
 
     /** Returns the text that follows the label: one line, or one line per element. */
     default List<String> lines(V value) {
@@ -28,12 +27,12 @@ public interface OutputSchema<V> {
     static OutputSchema<Integer> numberAs(IntFunction<String> formatter) {
         return new OutputSchema<>() {
             @Override
-            public void write(JsonGenerator json, Integer value) throws IOException {
+            public void write(JsonGenerator json, Integer value) {
                 NUMBER.write(json, value);
             }
 
             @Override
-            public void describe(JsonGenerator json) throws IOException {
+            public void describe(JsonGenerator json) {
                 NUMBER.describe(json);
             }
 
@@ -73,19 +72,19 @@ public interface OutputSchema<V> {
     static <V> OutputSchema<Map<String, ? extends V>> map(OutputSchema<V> each) {
         return new OutputSchema<>() {
             @Override
-            public void write(JsonGenerator json, Map<String, ? extends V> value) throws IOException {
+            public void write(JsonGenerator json, Map<String, ? extends V> value) {
                 json.writeStartObject();
                 for (Map.Entry<String, ? extends V> entry : value.entrySet()) {
-                    json.writeFieldName(entry.getKey());
+                    json.writeName(entry.getKey());
                     each.write(json, entry.getValue());
                 }
                 json.writeEndObject();
             }
 
             @Override
-            public void describe(JsonGenerator json) throws IOException {
-                json.writeStringField("type", "object");
-                json.writeObjectFieldStart("additionalProperties");
+            public void describe(JsonGenerator json) {
+                json.writeStringProperty("type", "object");
+                json.writeObjectPropertyStart("additionalProperties");
                 each.describe(json);
                 json.writeEndObject();
             }
@@ -95,19 +94,19 @@ public interface OutputSchema<V> {
     /** Writes a scalar value. */
     @FunctionalInterface
     interface Writer<V> {
-        void write(JsonGenerator json, V value) throws IOException;
+        void write(JsonGenerator json, V value);
     }
 
     private static <V> OutputSchema<V> scalar(String type, Writer<V> writer) {
         return new OutputSchema<>() {
             @Override
-            public void write(JsonGenerator json, V value) throws IOException {
+            public void write(JsonGenerator json, V value) {
                 writer.write(json, value);
             }
 
             @Override
-            public void describe(JsonGenerator json) throws IOException {
-                json.writeStringField("type", type);
+            public void describe(JsonGenerator json) {
+                json.writeStringProperty("type", type);
             }
         };
     }
@@ -121,7 +120,7 @@ public interface OutputSchema<V> {
         }
 
         @Override
-        public void write(JsonGenerator json, Collection<? extends V> value) throws IOException {
+        public void write(JsonGenerator json, Collection<? extends V> value) {
             json.writeStartArray();
             for (V one : value) {
                 each.write(json, one);
@@ -130,9 +129,9 @@ public interface OutputSchema<V> {
         }
 
         @Override
-        public void describe(JsonGenerator json) throws IOException {
-            json.writeStringField("type", "array");
-            json.writeObjectFieldStart("items");
+        public void describe(JsonGenerator json) {
+            json.writeStringProperty("type", "array");
+            json.writeObjectPropertyStart("items");
             each.describe(json);
             json.writeEndObject();
         }

@@ -3,11 +3,8 @@ package org.trestle.runtime.logs;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -41,30 +38,28 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(line)) {
+        byte[] object = Json.bytes(json -> {
             json.writeStartObject();
-            json.writeStringField(
+            json.writeStringProperty(
                     "time", Instant.ofEpochMilli(event.getTimeStamp()).toString());
-            json.writeStringField("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
-            json.writeStringField("logger", event.getLoggerName());
-            json.writeStringField("message", shortened(event.getFormattedMessage(), MAX_MESSAGE_CHARS));
-            json.writeObjectFieldStart("fields");
+            json.writeStringProperty("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
+            json.writeStringProperty("logger", event.getLoggerName());
+            json.writeStringProperty("message", shortened(event.getFormattedMessage(), MAX_MESSAGE_CHARS));
+            json.writeObjectPropertyStart("fields");
             for (Map.Entry<String, String> field : fields(event).entrySet()) {
-                json.writeStringField(field.getKey(), shortened(field.getValue(), MAX_MESSAGE_CHARS));
+                json.writeStringProperty(field.getKey(), shortened(field.getValue(), MAX_MESSAGE_CHARS));
             }
             json.writeEndObject();
             if (event.getThrowableProxy() != null) {
-                json.writeStringField(
+                json.writeStringProperty(
                         "exception",
                         shortened(ThrowableProxyUtil.asString(event.getThrowableProxy()), MAX_STACK_TRACE_CHARS));
             }
             json.writeEndObject();
-        } catch (IOException inMemory) {
-            throw new UncheckedIOException(inMemory);
-        }
-        line.write('\n');
-        return line.toByteArray();
+        });
+        byte[] line = Arrays.copyOf(object, object.length + 1);
+        line[object.length] = '\n';
+        return line;
     }
 
     private static Map<String, String> fields(ILoggingEvent event) {

@@ -1,12 +1,13 @@
 package org.trestle.runtime.query;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.protocol.json.Json;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Encodes rows of strings for RPCs between nodes, as a JSON array of arrays. A later version may append columns to a
@@ -34,18 +35,18 @@ public final class StringRowJsonCodec {
     public static List<List<String>> decode(byte[] bytes) {
         List<List<String>> rows = new ArrayList<>();
         List<String> row = new ArrayList<>();
-        try (JsonParser in = Json.FACTORY.createParser(bytes)) {
+        try (JsonParser in = Json.parser(bytes)) {
             in.nextToken();
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
                 if (token == JsonToken.START_ARRAY) {
                     row = new ArrayList<>();
                     rows.add(row);
                 } else if (token == JsonToken.VALUE_STRING) {
-                    row.add(in.getText());
+                    row.add(in.getString());
                 }
             }
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (JacksonException malformed) {
+            throw new UncheckedIOException(new IOException(malformed.getMessage(), malformed));
         }
         return rows;
     }

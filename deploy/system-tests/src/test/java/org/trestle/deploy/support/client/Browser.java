@@ -1,13 +1,8 @@
 package org.trestle.deploy.support.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
+import org.trestle.protocol.json.Json;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** A headless browser with a fake camera and microphone, controlled through W3C WebDriver. */
 public final class Browser implements AutoCloseable {
@@ -97,14 +95,14 @@ public final class Browser implements AutoCloseable {
 
     private String newSession(Path profile) throws IOException {
         String answer = post("/session", json -> {
-            json.writeObjectFieldStart("capabilities");
-            json.writeObjectFieldStart("alwaysMatch");
-            json.writeBooleanField("acceptInsecureCerts", true);
-            json.writeObjectFieldStart("timeouts");
-            json.writeNumberField("script", LIMIT.toMillis());
+            json.writeObjectPropertyStart("capabilities");
+            json.writeObjectPropertyStart("alwaysMatch");
+            json.writeBooleanProperty("acceptInsecureCerts", true);
+            json.writeObjectPropertyStart("timeouts");
+            json.writeNumberProperty("script", LIMIT.toMillis());
             json.writeEndObject();
-            json.writeObjectFieldStart("goog:chromeOptions");
-            json.writeArrayFieldStart("args");
+            json.writeObjectPropertyStart("goog:chromeOptions");
+            json.writeArrayPropertyStart("args");
             for (String each : SWITCHES) {
                 json.writeString(each);
             }
@@ -118,14 +116,14 @@ public final class Browser implements AutoCloseable {
     }
 
     public void open(String url) throws IOException {
-        post(session + "/url", json -> json.writeStringField("url", url));
+        post(session + "/url", json -> json.writeStringProperty("url", url));
     }
 
     /** Runs an asynchronous script and returns the string that it passes to its last argument, a callback. */
     public String call(String script, String... arguments) throws IOException {
         String answer = post(session + "/execute/async", json -> {
-            json.writeStringField("script", script);
-            json.writeArrayFieldStart("args");
+            json.writeStringProperty("script", script);
+            json.writeArrayPropertyStart("args");
             for (String argument : arguments) {
                 json.writeString(argument);
             }
@@ -134,21 +132,11 @@ public final class Browser implements AutoCloseable {
         return field(answer, "value");
     }
 
-    private interface Body {
-        void write(JsonGenerator json) throws IOException;
-    }
-
-    private String post(String path, Body body) throws IOException {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-            json.writeStartObject();
-            body.write(json);
-            json.writeEndObject();
-        }
+    private String post(String path, Json.Members body) throws IOException {
         return send(HttpRequest.newBuilder(URI.create(base + path))
                 .timeout(LIMIT)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(text.toString()))
+                .POST(HttpRequest.BodyPublishers.ofString(Json.object(body)))
                 .build());
     }
 
@@ -167,10 +155,10 @@ public final class Browser implements AutoCloseable {
 
     /** Returns the first string field with this name, at any depth. */
     private static String field(String text, String name) throws IOException {
-        try (JsonParser json = new JsonFactory().createParser(text)) {
+        try (JsonParser json = Json.parser(text)) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
                 if (token == JsonToken.VALUE_STRING && name.equals(json.currentName())) {
-                    return json.getText();
+                    return json.getString();
                 }
             }
         }

@@ -1,8 +1,7 @@
 package org.trestle.admin.web.api;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
-import java.io.IOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.util.JsonGeneratorDelegate;
 
 /**
  * Writes a JSON schema in which every type except the top-level one is marked nullable, because responses write unset
@@ -16,11 +15,12 @@ final class NullableSchemaGenerator extends JsonGeneratorDelegate {
     }
 
     @Override
-    public void writeStringField(String name, String value) throws IOException {
-        super.writeStringField(name, value);
-        if (name.equals("type") && nested) {
-            writeBooleanField("nullable", true);
+    public JsonGenerator writeString(String value) {
+        super.writeString(value);
+        if (nested && "type".equals(streamWriteContext().currentName())) {
+            writeBooleanProperty("nullable", true);
         }
         nested = true;
+        return this;
     }
 }

@@ -1,7 +1,5 @@
 package org.trestle.admin.web.api;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -12,6 +10,7 @@ import org.trestle.admin.web.body.RequestBodyParser;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
+import tools.jackson.core.JsonGenerator;
 
 /** Generates the OpenAPI document for the commands. It uses version 3.0, which code generators support best. */
 final class OpenApiWriter {
@@ -27,30 +26,30 @@ final class OpenApiWriter {
         return JsonResponses.object(json -> new OpenApiWriter(json).write(commands, otherPaths));
     }
 
-    private void write(List<ConsoleCommand<?>> commands, Json.Members otherPaths) throws IOException {
-        json.writeStringField("openapi", "3.0.3");
-        json.writeObjectFieldStart("info");
-        json.writeStringField("title", "Trestle");
-        json.writeStringField("version", "2");
-        json.writeStringField(
+    private void write(List<ConsoleCommand<?>> commands, Json.Members otherPaths) {
+        json.writeStringProperty("openapi", "3.0.3");
+        json.writeObjectPropertyStart("info");
+        json.writeStringProperty("title", "Trestle");
+        json.writeStringProperty("version", "2");
+        json.writeStringProperty(
                 "description",
                 "All console commands under /api/v2, and the API for Cisco Meeting Server scripts under /api/v1. "
                         + "Read-only accounts can run the operations whose x-right is \"look\".");
         json.writeEndObject();
-        json.writeArrayFieldStart("servers");
+        json.writeArrayPropertyStart("servers");
         json.writeStartObject();
-        json.writeStringField("url", "/");
+        json.writeStringProperty("url", "/");
         json.writeEndObject();
         json.writeEndArray();
-        json.writeArrayFieldStart("security");
+        json.writeArrayPropertyStart("security");
         json.writeStartObject();
-        json.writeArrayFieldStart("basic");
+        json.writeArrayPropertyStart("basic");
         json.writeEndArray();
         json.writeEndObject();
         json.writeEndArray();
-        json.writeObjectFieldStart("paths");
+        json.writeObjectPropertyStart("paths");
         for (ConsoleCommand<?> command : commands) {
-            json.writeObjectFieldStart(CommandRoute.path(command));
+            json.writeObjectPropertyStart(CommandRoute.path(command));
             if (CommandRoute.isReadOnly(command)) {
                 operation(command, false);
             }
@@ -61,17 +60,17 @@ final class OpenApiWriter {
         }
         otherPaths.write(json);
         json.writeEndObject();
-        json.writeObjectFieldStart("components");
-        json.writeObjectFieldStart("securitySchemes");
-        json.writeObjectFieldStart("basic");
-        json.writeStringField("type", "http");
-        json.writeStringField("scheme", "basic");
+        json.writeObjectPropertyStart("components");
+        json.writeObjectPropertyStart("securitySchemes");
+        json.writeObjectPropertyStart("basic");
+        json.writeStringProperty("type", "http");
+        json.writeStringProperty("scheme", "basic");
         json.writeEndObject();
         json.writeEndObject();
-        json.writeObjectFieldStart("schemas");
+        json.writeObjectPropertyStart("schemas");
         error();
         for (ConsoleCommand<?> command : commands) {
-            json.writeObjectFieldStart(name(command) + "Result");
+            json.writeObjectPropertyStart(name(command) + "Result");
             command.describedResult().describe(new NullableSchemaGenerator(json));
             json.writeEndObject();
             if (CommandRoute.takesBody(command) && !parameters(command).isEmpty()) {
@@ -82,21 +81,21 @@ final class OpenApiWriter {
         json.writeEndObject();
     }
 
-    private void operation(ConsoleCommand<?> command, boolean post) throws IOException {
-        json.writeObjectFieldStart(post ? "post" : "get");
+    private void operation(ConsoleCommand<?> command, boolean post) {
+        json.writeObjectPropertyStart(post ? "post" : "get");
         String name = name(command);
         String id = Character.toLowerCase(name.charAt(0)) + name.substring(1);
-        json.writeStringField("operationId", post && CommandRoute.isReadOnly(command) ? id + "OfFiles" : id);
-        json.writeArrayFieldStart("tags");
+        json.writeStringProperty("operationId", post && CommandRoute.isReadOnly(command) ? id + "OfFiles" : id);
+        json.writeArrayPropertyStart("tags");
         json.writeString(command.words().split(" ")[0]);
         json.writeEndArray();
-        json.writeStringField("summary", command.summary());
-        json.writeStringField("x-right", command.permission().name().toLowerCase(Locale.ROOT));
+        json.writeStringProperty("summary", command.summary());
+        json.writeStringProperty("x-right", command.permission().name().toLowerCase(Locale.ROOT));
         List<Usage.Parameter> parameters = parameters(command);
         if (post && !parameters.isEmpty()) {
-            json.writeObjectFieldStart("requestBody");
-            json.writeBooleanField("required", parameters.stream().anyMatch(Usage.Parameter::required));
-            json.writeObjectFieldStart("content");
+            json.writeObjectPropertyStart("requestBody");
+            json.writeBooleanProperty("required", parameters.stream().anyMatch(Usage.Parameter::required));
+            json.writeObjectPropertyStart("content");
             content("application/json", name + "Request");
             content(RequestBodyParser.FORM, name + "Request");
             json.writeEndObject();
@@ -104,21 +103,21 @@ final class OpenApiWriter {
         } else if (!post) {
             query(parameters);
         }
-        json.writeObjectFieldStart("responses");
+        json.writeObjectPropertyStart("responses");
         response("200", "The result of the command.", name + "Result");
         response("default", "The command failed. The error message gives the cause and the remedy.", ERROR);
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void query(List<Usage.Parameter> parameters) throws IOException {
-        json.writeArrayFieldStart("parameters");
+    private void query(List<Usage.Parameter> parameters) {
+        json.writeArrayPropertyStart("parameters");
         for (Usage.Parameter parameter : parameters) {
             json.writeStartObject();
-            json.writeStringField("name", parameter.field());
-            json.writeStringField("in", "query");
-            json.writeBooleanField("required", parameter.required());
-            json.writeObjectFieldStart("schema");
+            json.writeStringProperty("name", parameter.field());
+            json.writeStringProperty("in", "query");
+            json.writeBooleanProperty("required", parameter.required());
+            json.writeObjectPropertyStart("schema");
             type(parameter);
             json.writeEndObject();
             json.writeEndObject();
@@ -126,45 +125,45 @@ final class OpenApiWriter {
         json.writeEndArray();
     }
 
-    private void response(String status, String description, String schema) throws IOException {
-        json.writeObjectFieldStart(status);
-        json.writeStringField("description", description);
-        json.writeObjectFieldStart("content");
+    private void response(String status, String description, String schema) {
+        json.writeObjectPropertyStart(status);
+        json.writeStringProperty("description", description);
+        json.writeObjectPropertyStart("content");
         content("application/json", schema);
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void content(String type, String schema) throws IOException {
-        json.writeObjectFieldStart(type);
-        json.writeObjectFieldStart("schema");
-        json.writeStringField("$ref", "#/components/schemas/" + schema);
+    private void content(String type, String schema) {
+        json.writeObjectPropertyStart(type);
+        json.writeObjectPropertyStart("schema");
+        json.writeStringProperty("$ref", "#/components/schemas/" + schema);
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void error() throws IOException {
-        json.writeObjectFieldStart(ERROR);
-        json.writeStringField("type", "object");
-        json.writeObjectFieldStart("properties");
-        json.writeObjectFieldStart("success");
-        json.writeStringField("type", "boolean");
+    private void error() {
+        json.writeObjectPropertyStart(ERROR);
+        json.writeStringProperty("type", "object");
+        json.writeObjectPropertyStart("properties");
+        json.writeObjectPropertyStart("success");
+        json.writeStringProperty("type", "boolean");
         json.writeEndObject();
         for (String field : List.of("error", "code")) {
-            json.writeObjectFieldStart(field);
-            json.writeStringField("type", "string");
+            json.writeObjectPropertyStart(field);
+            json.writeStringProperty("type", "string");
             json.writeEndObject();
         }
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void request(ConsoleCommand<?> command) throws IOException {
-        json.writeObjectFieldStart(name(command) + "Request");
-        json.writeStringField("type", "object");
-        json.writeObjectFieldStart("properties");
+    private void request(ConsoleCommand<?> command) {
+        json.writeObjectPropertyStart(name(command) + "Request");
+        json.writeStringProperty("type", "object");
+        json.writeObjectPropertyStart("properties");
         for (Usage.Parameter parameter : parameters(command)) {
-            json.writeObjectFieldStart(parameter.field());
+            json.writeObjectPropertyStart(parameter.field());
             type(parameter);
             json.writeEndObject();
         }
@@ -173,7 +172,7 @@ final class OpenApiWriter {
                 parameters(command).stream().filter(Usage.Parameter::required).toList();
         // The "required" list is written only if it has entries, because OpenAPI 3.0 does not allow it to be empty.
         if (!required.isEmpty()) {
-            json.writeArrayFieldStart("required");
+            json.writeArrayPropertyStart("required");
             for (Usage.Parameter parameter : required) {
                 json.writeString(parameter.field());
             }
@@ -182,16 +181,16 @@ final class OpenApiWriter {
         json.writeEndObject();
     }
 
-    private void type(Usage.Parameter parameter) throws IOException {
+    private void type(Usage.Parameter parameter) {
         if (parameter.repeated()) {
-            json.writeStringField("type", "array");
-            json.writeObjectFieldStart("items");
-            json.writeStringField("type", "string");
+            json.writeStringProperty("type", "array");
+            json.writeObjectPropertyStart("items");
+            json.writeStringProperty("type", "string");
             json.writeEndObject();
             return;
         }
         boolean secret = parameter.isSecret() || parameter.type() == Usage.Type.SECRET;
-        json.writeStringField(
+        json.writeStringProperty(
                 "type",
                 switch (parameter.type()) {
                     case NUMBER -> "integer";
@@ -199,17 +198,17 @@ final class OpenApiWriter {
                     case TEXT, TIME, FILE, SECRET -> "string";
                 });
         if (secret) {
-            json.writeStringField("format", "password");
+            json.writeStringProperty("format", "password");
         } else if (parameter.type() == Usage.Type.FILE) {
-            json.writeStringField(
+            json.writeStringProperty(
                     "description",
                     "the file's content as text or as data:;name=NAME;base64,…; or the name of a file on "
                             + "the node");
         } else if (parameter.type() == Usage.Type.TIME) {
-            json.writeStringField("description", "such as 90s, 10m or 2h");
+            json.writeStringProperty("description", "such as 90s, 10m or 2h");
         }
         if (!parameter.choices().isEmpty()) {
-            json.writeArrayFieldStart("enum");
+            json.writeArrayPropertyStart("enum");
             for (String word : parameter.choices()) {
                 json.writeString(word);
             }

@@ -41,9 +41,9 @@ public final class JsonResponses {
 
     public static HttpRouteResponse error(HttpResponseStatus status, String code, String message) {
         return of(status, json -> {
-            json.writeBooleanField("success", false);
-            json.writeStringField("error", message);
-            json.writeStringField("code", code);
+            json.writeBooleanProperty("success", false);
+            json.writeStringProperty("error", message);
+            json.writeStringProperty("code", code);
         });
     }
 

@@ -1,8 +1,5 @@
 package org.trestle.admin.web.body;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import java.io.ByteArrayInputStream;
@@ -21,6 +18,9 @@ import org.trestle.auth.csv.TextDecoder;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.UrlEncoding;
 import org.trestle.protocol.json.Json;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Parses a request body that is either a form or a JSON object of strings, numbers, booleans and arrays of them. */
 public final class RequestBodyParser {
@@ -106,7 +106,7 @@ public final class RequestBodyParser {
     private static Map<String, List<String>> json(String text) {
         Map<String, List<String>> fields = new LinkedHashMap<>();
         Set<String> names = new HashSet<>();
-        try (JsonParser json = Json.FACTORY.createParser(text)) {
+        try (JsonParser json = Json.parser(text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw new IllegalArgumentException("the body must be a JSON object, such as {\"name\": \"value\"}");
             }
@@ -123,15 +123,13 @@ public final class RequestBodyParser {
             if (json.nextToken() != null) {
                 throw new IllegalArgumentException("the body has extra content after the JSON object");
             }
-        } catch (JsonProcessingException broken) {
+        } catch (JacksonException broken) {
             throw new IllegalArgumentException("the body is not valid JSON: " + broken.getOriginalMessage(), broken);
-        } catch (IOException inMemory) {
-            throw new IllegalStateException(inMemory);
         }
         return fields;
     }
 
-    private static List<String> values(JsonParser json, String name) throws IOException {
+    private static List<String> values(JsonParser json, String name) {
         if (json.nextToken() != JsonToken.START_ARRAY) {
             return json.currentToken() == JsonToken.VALUE_NULL ? List.of() : List.of(value(json, name));
         }
@@ -142,14 +140,14 @@ public final class RequestBodyParser {
         return values;
     }
 
-    private static String value(JsonParser json, String name) throws IOException {
+    private static String value(JsonParser json, String name) {
         if (!json.currentToken().isScalarValue() || json.currentToken() == JsonToken.VALUE_NULL) {
             throw new IllegalArgumentException(
                     "\"" + name + "\" must be a string, a number, true or false, or a list of these");
         }
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.getText())) {
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.getString())) {
             throw new IllegalArgumentException("\"" + name + "\" contains half of a Unicode surrogate pair");
         }
-        return json.getText();
+        return json.getString();
     }
 }

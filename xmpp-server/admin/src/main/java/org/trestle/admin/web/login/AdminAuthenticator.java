@@ -1,11 +1,9 @@
 package org.trestle.admin.web.login;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.cookie.CookieHeaderNames.SameSite;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -27,6 +25,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.xmpp.stream.LoginListener;
+import tools.jackson.core.JsonGenerator;
 
 /** Authenticates and authorizes administrative HTTP requests. Thread-safe. */
 public final class AdminAuthenticator {
@@ -202,7 +201,7 @@ public final class AdminAuthenticator {
                     .thenApply(newSession -> JsonResponses.of(HttpResponseStatus.OK, json -> {
                                 writeCaller(caller, json);
                                 if (!newSession.replicated()) {
-                                    json.writeStringField(
+                                    json.writeStringProperty(
                                             "note",
                                             "the session could not be replicated, so you are logged in on this node only");
                                 }
@@ -212,10 +211,10 @@ public final class AdminAuthenticator {
     }
 
     /** Writes the caller's name and role for the web page. */
-    private static void writeCaller(AdminPrincipal caller, JsonGenerator json) throws IOException {
-        json.writeBooleanField("success", true);
-        json.writeStringField("user", caller.name());
-        json.writeStringField("role", caller.role().label());
+    private static void writeCaller(AdminPrincipal caller, JsonGenerator json) {
+        json.writeBooleanProperty("success", true);
+        json.writeStringProperty("user", caller.name());
+        json.writeStringProperty("role", caller.role().label());
     }
 
     /** Ends the request's sessions, whether a password or single sign-on has started them. */
@@ -235,7 +234,7 @@ public final class AdminAuthenticator {
     }
 
     private static HttpRouteResponse loggedOut(HttpRequest request) {
-        return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true))
+        return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanProperty("success", true))
                 .withCookie(name(request), "", Duration.ZERO, SameSite.Strict);
     }
 

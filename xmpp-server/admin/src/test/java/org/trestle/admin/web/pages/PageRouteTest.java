@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -33,9 +30,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.operations.web.TestHttpServer;
+import org.trestle.protocol.json.Json;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Tests how the page files are served, and checks rules for their content. */
 @Tag("slow")
@@ -182,12 +182,11 @@ final class PageRouteTest {
 
     private static Map<String, String> texts(String audience, String language) throws IOException {
         Map<String, String> texts = new TreeMap<>();
-        try (JsonParser json = new JsonFactory()
-                .createParser(
-                        FILES.resolve(audience + "/texts/" + language + ".json").toFile())) {
+        try (JsonParser json =
+                Json.parser(Files.readAllBytes(FILES.resolve(audience + "/texts/" + language + ".json")))) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
                 if (token == JsonToken.VALUE_STRING) {
-                    assertEquals(null, texts.put(json.currentName(), json.getText()), "twice in " + language);
+                    assertEquals(null, texts.put(json.currentName(), json.getString()), "twice in " + language);
                 }
             }
         }

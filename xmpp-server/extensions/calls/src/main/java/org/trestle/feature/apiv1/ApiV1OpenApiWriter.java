@@ -1,7 +1,5 @@
 package org.trestle.feature.apiv1;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +8,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.trestle.admin.web.body.RequestBodyParser;
+import tools.jackson.core.JsonGenerator;
 
 /** Describes the operations of {@code /api/v1} in the OpenAPI document. */
 public final class ApiV1OpenApiWriter {
@@ -22,11 +21,11 @@ public final class ApiV1OpenApiWriter {
     }
 
     /** Writes one member of the document's {@code paths} object for each path. */
-    public static void writePaths(JsonGenerator json) throws IOException {
+    public static void writePaths(JsonGenerator json) {
         Map<String, List<ApiV1Operation>> byPath = Arrays.stream(ApiV1Operation.values())
                 .collect(Collectors.groupingBy(ApiV1Operation::path, LinkedHashMap::new, Collectors.toList()));
         for (Map.Entry<String, List<ApiV1Operation>> path : byPath.entrySet()) {
-            json.writeObjectFieldStart(path.getKey());
+            json.writeObjectPropertyStart(path.getKey());
             for (ApiV1Operation operation : path.getValue()) {
                 new ApiV1OpenApiWriter(json).operation(operation);
             }
@@ -34,20 +33,20 @@ public final class ApiV1OpenApiWriter {
         }
     }
 
-    private void operation(ApiV1Operation operation) throws IOException {
+    private void operation(ApiV1Operation operation) {
         boolean get = operation.method().equals("GET");
         String id = "v1_" + operation.name().toLowerCase(Locale.ROOT);
-        json.writeObjectFieldStart(operation.method().toLowerCase(Locale.ROOT));
-        json.writeStringField(
+        json.writeObjectPropertyStart(operation.method().toLowerCase(Locale.ROOT));
+        json.writeStringProperty(
                 "operationId",
                 WORD_BOUNDARY.matcher(id).replaceAll(word -> word.group(1).toUpperCase(Locale.ROOT)));
-        json.writeArrayFieldStart("tags");
+        json.writeArrayPropertyStart("tags");
         json.writeString("v1");
         json.writeEndArray();
-        json.writeStringField("summary", operation.summary());
-        json.writeStringField(
+        json.writeStringProperty("summary", operation.summary());
+        json.writeStringProperty(
                 "x-right", ApiV1Operation.permission(operation.method()).name().toLowerCase(Locale.ROOT));
-        json.writeArrayFieldStart("parameters");
+        json.writeArrayPropertyStart("parameters");
         if (operation.path().contains(ApiV1Operation.ID)) {
             parameter("id", "path");
         }
@@ -63,12 +62,12 @@ public final class ApiV1OpenApiWriter {
         if (!get && !operation.fields().isEmpty()) {
             form(operation.fields());
         }
-        json.writeObjectFieldStart("responses");
+        json.writeObjectPropertyStart("responses");
         if (get) {
             xmlResponse("200", "The object or list.");
         } else {
-            json.writeObjectFieldStart("200");
-            json.writeStringField(
+            json.writeObjectPropertyStart("200");
+            json.writeStringProperty(
                     "description", "The change is committed. The Location header has the path of a created object.");
             json.writeEndObject();
         }
@@ -78,11 +77,11 @@ public final class ApiV1OpenApiWriter {
         json.writeEndObject();
     }
 
-    private void parameter(String name, String location) throws IOException {
+    private void parameter(String name, String location) {
         json.writeStartObject();
-        json.writeStringField("name", name);
-        json.writeStringField("in", location);
-        json.writeBooleanField("required", location.equals("path"));
+        json.writeStringProperty("name", name);
+        json.writeStringProperty("in", location);
+        json.writeBooleanProperty("required", location.equals("path"));
         stringSchema("schema");
         json.writeEndObject();
     }
@@ -91,13 +90,13 @@ public final class ApiV1OpenApiWriter {
      * Writes the schema of a form request body. Every field is declared as a string, because the empty string unsets a
      * field of any type.
      */
-    private void form(List<String> fields) throws IOException {
-        json.writeObjectFieldStart("requestBody");
-        json.writeObjectFieldStart("content");
-        json.writeObjectFieldStart(RequestBodyParser.FORM);
-        json.writeObjectFieldStart("schema");
-        json.writeStringField("type", "object");
-        json.writeObjectFieldStart("properties");
+    private void form(List<String> fields) {
+        json.writeObjectPropertyStart("requestBody");
+        json.writeObjectPropertyStart("content");
+        json.writeObjectPropertyStart(RequestBodyParser.FORM);
+        json.writeObjectPropertyStart("schema");
+        json.writeStringProperty("type", "object");
+        json.writeObjectPropertyStart("properties");
         for (String name : fields) {
             stringSchema(name);
         }
@@ -108,20 +107,20 @@ public final class ApiV1OpenApiWriter {
         json.writeEndObject();
     }
 
-    private void xmlResponse(String status, String description) throws IOException {
-        json.writeObjectFieldStart(status);
-        json.writeStringField("description", description);
-        json.writeObjectFieldStart("content");
-        json.writeObjectFieldStart("text/xml");
+    private void xmlResponse(String status, String description) {
+        json.writeObjectPropertyStart(status);
+        json.writeStringProperty("description", description);
+        json.writeObjectPropertyStart("content");
+        json.writeObjectPropertyStart("text/xml");
         stringSchema("schema");
         json.writeEndObject();
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void stringSchema(String member) throws IOException {
-        json.writeObjectFieldStart(member);
-        json.writeStringField("type", "string");
+    private void stringSchema(String member) {
+        json.writeObjectPropertyStart(member);
+        json.writeStringProperty("type", "string");
         json.writeEndObject();
     }
 }

@@ -66,8 +66,8 @@ final class InvitationRoute implements JsonRoute {
             }
             return redeemer.redeem(stored, field(fields, "username"), field(fields, "password"))
                     .thenApply(jid -> JsonResponses.of(HttpResponseStatus.OK, json -> {
-                        json.writeBooleanField("success", true);
-                        json.writeStringField("jid", jid);
+                        json.writeBooleanProperty("success", true);
+                        json.writeStringProperty("jid", jid);
                     }))
                     .exceptionally(failure -> refuse(InvitationRedeemer.refusalOf(failure)));
         } catch (InvitationRedeemer.RefusedException refused) {
@@ -88,14 +88,14 @@ final class InvitationRoute implements JsonRoute {
 
     private static HttpRouteResponse describe(Invitation invitation, String token) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
-            json.writeBooleanField("success", true);
-            json.writeStringField("kind", invitation.kind().value());
-            json.writeStringField("domain", invitation.domain());
-            json.writeStringField("jid", invitation.account());
-            json.writeStringField("inviter", invitation.contact());
-            json.writeStringField("expires", invitation.expires().toString());
-            json.writeStringField("uri", invitation.uri(token));
-            json.writeStringField("qr", QrCodeText.rows(invitation.uri(token)));
+            json.writeBooleanProperty("success", true);
+            json.writeStringProperty("kind", invitation.kind().value());
+            json.writeStringProperty("domain", invitation.domain());
+            json.writeStringProperty("jid", invitation.account());
+            json.writeStringProperty("inviter", invitation.contact());
+            json.writeStringProperty("expires", invitation.expires().toString());
+            json.writeStringProperty("uri", invitation.uri(token));
+            json.writeStringProperty("qr", QrCodeText.rows(invitation.uri(token)));
         });
     }
 
@@ -108,9 +108,9 @@ final class InvitationRoute implements JsonRoute {
             case BUSY -> HttpResponseStatus.SERVICE_UNAVAILABLE;
         };
         return JsonResponses.of(status, json -> {
-            json.writeBooleanField("success", false);
-            json.writeStringField("cause", refusal.code());
-            json.writeStringField("error", refusal.message);
+            json.writeBooleanProperty("success", false);
+            json.writeStringProperty("cause", refusal.code());
+            json.writeStringProperty("error", refusal.message);
         });
     }
 }

@@ -120,10 +120,10 @@ public final class SessionRoute implements JsonRoute {
 
     private HttpRouteResponse describe(@Nullable Session session) {
         return success(json -> {
-            json.writeBooleanField("enabled", settings.get() != null);
+            json.writeBooleanProperty("enabled", settings.get() != null);
             if (session != null) {
-                json.writeStringField("user", session.jid());
-                json.writeStringField("password", session.secret());
+                json.writeStringProperty("user", session.jid());
+                json.writeStringProperty("password", session.secret());
             }
         });
     }
@@ -132,20 +132,20 @@ public final class SessionRoute implements JsonRoute {
         OidcSettings configured = settings.get();
         Grant grant = grants.find(session.jid());
         return success(json -> {
-            json.writeNumberField("limit", DevicePasswordStore.MAX_PER_ACCOUNT);
+            json.writeNumberProperty("limit", DevicePasswordStore.MAX_PER_ACCOUNT);
             if (configured != null
                     && grant != null
                     && (grant.held() || !grant.refresh().isUsable(configured))) {
-                json.writeStringField("signInBy", grant.expiry(configured).toString());
+                json.writeStringProperty("signInBy", grant.expiry(configured).toString());
             }
-            json.writeArrayFieldStart("passwords");
+            json.writeArrayPropertyStart("passwords");
             for (DevicePassword password : passwords.list(session.jid())) {
                 json.writeStartObject();
-                json.writeStringField("id", password.id());
-                json.writeStringField("name", password.name());
-                json.writeStringField("created", password.created().toString());
-                json.writeBooleanField("browser", password.expiry() != null);
-                json.writeBooleanField("current", password.id().equals(session.passwordId()));
+                json.writeStringProperty("id", password.id());
+                json.writeStringProperty("name", password.name());
+                json.writeStringProperty("created", password.created().toString());
+                json.writeBooleanProperty("browser", password.expiry() != null);
+                json.writeBooleanProperty("current", password.id().equals(session.passwordId()));
                 json.writeEndObject();
             }
             json.writeEndArray();
@@ -159,8 +159,8 @@ public final class SessionRoute implements JsonRoute {
         return passwords
                 .issue(session.jid(), name, null)
                 .thenApply(created -> success(json -> {
-                    json.writeStringField("id", created.password().id());
-                    json.writeStringField("password", created.secret());
+                    json.writeStringProperty("id", created.password().id());
+                    json.writeStringProperty("password", created.secret());
                 }));
     }
 
@@ -197,7 +197,7 @@ public final class SessionRoute implements JsonRoute {
 
     private static HttpRouteResponse success(Json.Members members) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
-            json.writeBooleanField("success", true);
+            json.writeBooleanProperty("success", true);
             members.write(json);
         });
     }

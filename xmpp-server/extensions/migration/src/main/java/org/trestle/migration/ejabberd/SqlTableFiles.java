@@ -1,10 +1,5 @@
 package org.trestle.migration.ejabberd;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +15,12 @@ import org.trestle.migration.source.LuaOrErlangValue;
 import org.trestle.migration.source.RecordLimitedInput;
 import org.trestle.protocol.json.Json;
 import org.trestle.runtime.shell.ConsoleException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamReadException;
 
 /** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
 final class SqlTableFiles {
@@ -58,7 +59,7 @@ final class SqlTableFiles {
         String name = directory + "/" + table + SUFFIX;
         RecordLimitedInput in = new RecordLimitedInput(files.open(name), ByteScanner.MAX_RECORD_BYTES);
         try (in;
-                JsonParser json = Json.FACTORY.createParser(in)) {
+                JsonParser json = Json.parser(in)) {
             if (json.nextToken() == null) {
                 // sqlite3 writes nothing for a table without rows, but neither does a command that has failed.
                 sink.leftOut("empty files", table + SUFFIX);
@@ -74,35 +75,37 @@ final class SqlTableFiles {
                             row,
                             () -> handler.accept(row));
                 } else if (token.isScalarValue()) {
-                    throw new JsonParseException(json, "a row must be a JSON object");
+                    throw new StreamReadException(json, "a row must be a JSON object");
                 }
             }
-        } catch (JsonProcessingException invalid) {
-            JsonLocation at = Objects.requireNonNullElse(invalid.getLocation(), JsonLocation.NA);
+        } catch (JacksonIOException unreadable) {
+            throw unreadable.getCause();
+        } catch (JacksonException invalid) {
+            TokenStreamLocation at = Objects.requireNonNullElse(invalid.getLocation(), TokenStreamLocation.NA);
             throw new DamagedInputException(name, at.getLineNr(), at.getColumnNr(), invalid.getOriginalMessage());
         }
     }
 
-    private static LuaOrErlangValue row(JsonParser json, RecordLimitedInput in) throws IOException {
+    private static LuaOrErlangValue row(JsonParser json, RecordLimitedInput in) {
         try {
             return row(json);
-        } catch (IOException failure) {
-            throw in.isExceeded() ? new JsonParseException(json, "a record is larger than 16 MiB") : failure;
+        } catch (JacksonException failure) {
+            throw in.isExceeded() ? new StreamReadException(json, "a record is larger than 16 MiB") : failure;
         }
     }
 
-    private static LuaOrErlangValue row(JsonParser json) throws IOException {
+    private static LuaOrErlangValue row(JsonParser json) {
         Map<String, LuaOrErlangValue> columns = new HashMap<>();
-        for (String column = json.nextFieldName(); column != null; column = json.nextFieldName()) {
+        for (String column = json.nextName(); column != null; column = json.nextName()) {
             if (columns.size() == MAX_COLUMNS) {
-                throw new JsonParseException(json, "a row has more than " + MAX_COLUMNS + " columns");
+                throw new StreamReadException(json, "a row has more than " + MAX_COLUMNS + " columns");
             }
             JsonToken value = json.nextToken();
             if (!value.isScalarValue()) {
                 // No column of ejabberd has this form. The placeholder makes the column appear in the report.
-                columns.put(column, LuaOrErlangValue.of(List.of(LuaOrErlangValue.of(json.getText()))));
+                columns.put(column, LuaOrErlangValue.of(List.of(LuaOrErlangValue.of(json.getString()))));
             } else if (value != JsonToken.VALUE_NULL) {
-                columns.put(column, LuaOrErlangValue.of(json.getText()));
+                columns.put(column, LuaOrErlangValue.of(json.getString()));
             }
             json.skipChildren();
         }

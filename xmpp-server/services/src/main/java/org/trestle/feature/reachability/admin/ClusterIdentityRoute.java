@@ -33,7 +33,7 @@ record ClusterIdentityRoute(Supplier<String> identity) implements JsonRoute {
         return HttpRoute.now(
                 request.method().equals("GET")
                         ? JsonResponses.of(
-                                HttpResponseStatus.OK, json -> json.writeStringField("identity", identity.get()))
+                                HttpResponseStatus.OK, json -> json.writeStringProperty("identity", identity.get()))
                         : JsonResponses.wrongMethod(request.method(), "GET"));
     }
 }

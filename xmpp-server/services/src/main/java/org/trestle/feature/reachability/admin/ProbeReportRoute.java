@@ -126,7 +126,7 @@ public final class ProbeReportRoute implements JsonRoute {
                         "this node does not know the ticket; run \"trestle probe ticket\" again");
             }
             store.accept(reporter, report.orFrom(request.client().getAddress()), Duration.ZERO);
-            return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
+            return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanProperty("success", true));
         } catch (ConsoleException | IllegalArgumentException refused) {
             return JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(refused.getMessage()));
         }

@@ -1,9 +1,7 @@
 package org.trestle.feature.turn.checks;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.NetUtil;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +20,7 @@ import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.relay.AdvertisedRelayStatus;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Serves {@code /api/relays}: the URLs of every relay for each transport, and a short-lived credential for the relay
@@ -85,11 +84,11 @@ public final class RelayCheckRoute implements JsonRoute {
         InetAddress address =
                 asked == null ? request.client().getAddress() : NetUtil.createInetAddressFromIpAddressString(asked);
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
-            json.writeBooleanField("outside", address != null && outside.test(address));
-            json.writeStringField("address", request.client().getHostString());
-            json.writeStringField("username", login.username());
-            json.writeStringField("credential", login.password());
-            json.writeArrayFieldStart("relays");
+            json.writeBooleanProperty("outside", address != null && outside.test(address));
+            json.writeStringProperty("address", request.client().getHostString());
+            json.writeStringProperty("username", login.username());
+            json.writeStringProperty("credential", login.password());
+            json.writeArrayPropertyStart("relays");
             for (ClusterRelayRegistry.KnownRelay known : relays.all()) {
                 // Relays on nodes that are down are included, so that the check reports them as unreachable.
                 relay(json, known.relay());
@@ -98,13 +97,13 @@ public final class RelayCheckRoute implements JsonRoute {
         });
     }
 
-    private static void relay(JsonGenerator json, AdvertisedRelayStatus relay) throws IOException {
+    private static void relay(JsonGenerator json, AdvertisedRelayStatus relay) {
         json.writeStartObject();
-        json.writeStringField("host", relay.host());
-        json.writeStringField(
+        json.writeStringProperty("host", relay.host());
+        json.writeStringProperty(
                 "relayPorts",
                 relay.relayPorts().first() + "-" + relay.relayPorts().last());
-        json.writeArrayFieldStart("ways");
+        json.writeArrayPropertyStart("ways");
         writeUrl(json, "udp", "turn", relay.host(), relay.port());
         writeUrl(json, "tcp", "turn", relay.host(), relay.port());
         writeUrl(json, "tls", "turns", relay.hostForTls(), relay.tlsPort());
@@ -113,16 +112,15 @@ public final class RelayCheckRoute implements JsonRoute {
         json.writeEndObject();
     }
 
-    private static void writeUrl(JsonGenerator json, String kind, String scheme, String host, int port)
-            throws IOException {
+    private static void writeUrl(JsonGenerator json, String kind, String scheme, String host, int port) {
         if (port == 0) {
             return;
         }
         String urlHost = host.contains(":") ? "[" + host + "]" : host;
         json.writeStartObject();
-        json.writeStringField("kind", kind);
-        json.writeNumberField("port", port);
-        json.writeStringField(
+        json.writeStringProperty("kind", kind);
+        json.writeNumberProperty("port", port);
+        json.writeStringProperty(
                 "url", scheme + ":" + urlHost + ":" + port + "?transport=" + (kind.equals("udp") ? "udp" : "tcp"));
         json.writeEndObject();
     }

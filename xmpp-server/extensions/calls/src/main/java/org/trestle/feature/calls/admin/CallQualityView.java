@@ -1,7 +1,5 @@
 package org.trestle.feature.calls.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -20,6 +18,7 @@ import org.trestle.feature.calls.quality.ParticipantQuality.Rating;
 import org.trestle.feature.calls.quality.ParticipantQuality.Totals;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * The quality of one call, as {@code call quality} shows it.
@@ -55,13 +54,13 @@ record CallQualityView(String name, boolean live, List<Member> members, boolean 
 
     private static final OutputSchema<Double> PERCENT = new OutputSchema<>() {
         @Override
-        public void write(JsonGenerator json, Double value) throws IOException {
+        public void write(JsonGenerator json, Double value) {
             json.writeNumber(Math.round(10 * value) / 10.0);
         }
 
         @Override
-        public void describe(JsonGenerator json) throws IOException {
-            json.writeStringField("type", "number");
+        public void describe(JsonGenerator json) {
+            json.writeStringProperty("type", "number");
         }
     };
 

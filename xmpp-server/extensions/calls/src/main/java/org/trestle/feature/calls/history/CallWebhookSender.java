@@ -107,8 +107,9 @@ final class CallWebhookSender {
         return Json.bytes(json -> {
             json.writeStartObject();
             // The signature covers this time, so that a receiver can refuse a request that somebody replays later.
-            json.writeStringField("sent", CallEventFields.seconds(timers.now()).toString());
-            json.writeArrayFieldStart("events");
+            json.writeStringProperty(
+                    "sent", CallEventFields.seconds(timers.now()).toString());
+            json.writeArrayPropertyStart("events");
             for (CallEvent event : events) {
                 CallEventFields.EVENT.write(json, event);
             }

@@ -1,9 +1,7 @@
 package org.trestle.feature.calls.join;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +13,7 @@ import org.trestle.feature.calls.space.JoinPageImage;
 import org.trestle.feature.calls.space.JoinPageImageStore;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRouteResponse;
+import tools.jackson.core.JsonGenerator;
 
 /** Serves what the operator has set for the join page: the ways of joining, the public address and the pictures. */
 public final class JoinPageSettings {
@@ -29,15 +28,15 @@ public final class JoinPageSettings {
         this.publicOrigin = publicOrigin;
     }
 
-    void write(JsonGenerator json) throws IOException {
+    void write(JsonGenerator json) {
         GuestPolicy policy = policies.get();
-        json.writeBooleanField("callIds", policy.allowsIdEntry());
-        json.writeBooleanField("signIn", policy.showSignIn());
-        json.writeStringField("origin", policy.url() != null ? policy.url() : publicOrigin.get());
-        json.writeStringField("spaces", policy.showSignIn() && policies.spacesPerUser() > 0 ? "/spaces" : null);
+        json.writeBooleanProperty("callIds", policy.allowsIdEntry());
+        json.writeBooleanProperty("signIn", policy.showSignIn());
+        json.writeStringProperty("origin", policy.url() != null ? policy.url() : publicOrigin.get());
+        json.writeStringProperty("spaces", policy.showSignIn() && policies.spacesPerUser() > 0 ? "/spaces" : null);
         for (JoinPageImage image : JoinPageImage.values()) {
             JoinPageImageStore.Description stored = images.describe(image);
-            json.writeStringField(image.id(), stored == null ? null : image.path() + "?v=" + stored.digest());
+            json.writeStringProperty(image.id(), stored == null ? null : image.path() + "?v=" + stored.digest());
         }
     }
 

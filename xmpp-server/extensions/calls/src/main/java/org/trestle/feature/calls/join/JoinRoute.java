@@ -1,9 +1,7 @@
 package org.trestle.feature.calls.join;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +34,7 @@ import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Serves {@code /api/join}, which admits a guest to a space, or to a call on a third-party bridge, and creates a guest
@@ -141,7 +140,7 @@ public final class JoinRoute implements JsonRoute {
             return rateLimited(request, report.number());
         }
         LOG.warn("join case={} peer={}: {}", report.number(), peer(request), report.description());
-        return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
+        return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanProperty("success", true));
     }
 
     /** Names the meeting of a join link, without starting a call or creating an account. */
@@ -171,9 +170,9 @@ public final class JoinRoute implements JsonRoute {
         }
         guess.refund();
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
-            json.writeBooleanField("success", true);
-            json.writeStringField("name", space.displayName());
-            json.writeBooleanField("waitingRoom", admission.hasWaitingRoom(space));
+            json.writeBooleanProperty("success", true);
+            json.writeStringProperty("name", space.displayName());
+            json.writeBooleanProperty("waitingRoom", admission.hasWaitingRoom(space));
         });
     }
 
@@ -309,25 +308,25 @@ public final class JoinRoute implements JsonRoute {
                     }
                     LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call);
                     return JsonResponses.of(HttpResponseStatus.OK, json -> {
-                        json.writeBooleanField("success", true);
-                        json.writeStringField("case", number.toString());
-                        json.writeStringField("call", call);
-                        json.writeStringField("name", name);
-                        json.writeStringField("user", guest);
-                        json.writeStringField("password", password);
-                        json.writeStringField("until", end.toString());
+                        json.writeBooleanProperty("success", true);
+                        json.writeStringProperty("case", number.toString());
+                        json.writeStringProperty("call", call);
+                        json.writeStringProperty("name", name);
+                        json.writeStringProperty("user", guest);
+                        json.writeStringProperty("password", password);
+                        json.writeStringProperty("until", end.toString());
                         if (admitted != null) {
-                            json.writeStringField("nickname", admitted.nickname());
-                            json.writeStringField("instance", admitted.instance());
-                            json.writeStringField("ticket", admitted.ticket());
+                            json.writeStringProperty("nickname", admitted.nickname());
+                            json.writeStringProperty("instance", admitted.instance());
+                            json.writeStringProperty("ticket", admitted.ticket());
                         }
                         writeOthers(json, request);
                     });
                 });
     }
 
-    private void writeOthers(JsonGenerator json, HttpRequest request) throws IOException {
-        json.writeArrayFieldStart("others");
+    private void writeOthers(JsonGenerator json, HttpRequest request) {
+        json.writeArrayPropertyStart("others");
         for (String host : others.seenFrom(request)) {
             json.writeString(host);
         }
@@ -337,9 +336,9 @@ public final class JoinRoute implements JsonRoute {
     /** Returns what the join page needs: the operator's settings, the XMPP domain, and the failover hosts. */
     private HttpRouteResponse policy(HttpRequest request) {
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
-            json.writeBooleanField("success", true);
+            json.writeBooleanProperty("success", true);
             page.write(json);
-            json.writeStringField("domain", domain.get());
+            json.writeStringProperty("domain", domain.get());
             writeOthers(json, request);
         });
     }
@@ -379,10 +378,10 @@ public final class JoinRoute implements JsonRoute {
 
     private static HttpRouteResponse response(ErrorReferenceNumber number, JoinRejection refusal) {
         return JsonResponses.of(refusal.status(), json -> {
-            json.writeBooleanField("success", false);
-            json.writeStringField("case", number.toString());
-            json.writeStringField("cause", refusal.code());
-            json.writeStringField("error", refusal.message());
+            json.writeBooleanProperty("success", false);
+            json.writeStringProperty("case", number.toString());
+            json.writeStringProperty("cause", refusal.code());
+            json.writeStringProperty("error", refusal.message());
         });
     }
 }

@@ -1,28 +1,27 @@
 package org.trestle.feature.jitsi.avmoderation;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.trestle.feature.jitsi.JsonMessage;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.json.Json;
 import org.trestle.protocol.xml.Element;
+import tools.jackson.core.JsonGenerator;
 
 /** Builds the moderation notifications for one media type of a meeting, which clients and the focus receive. */
 record AvModerationNotices(BareJid room, String media) {
 
-    private void writeHeader(JsonGenerator json) throws IOException {
-        json.writeStringField("type", AvModerationService.TYPE);
-        json.writeStringField("room", room.toString());
-        json.writeStringField("mediaType", media);
+    private void writeHeader(JsonGenerator json) {
+        json.writeStringProperty("type", AvModerationService.TYPE);
+        json.writeStringProperty("room", room.toString());
+        json.writeStringProperty("mediaType", media);
     }
 
     /** Builds the notification for all occupants that moderation has been enabled or disabled. */
     Element enabled(MediaModeration now) {
         return JsonMessage.of(json -> {
             writeHeader(json);
-            json.writeBooleanField("enabled", now.enabled());
-            json.writeStringField("actor", now.actor());
+            json.writeBooleanProperty("enabled", now.enabled());
+            json.writeStringProperty("actor", now.actor());
         });
     }
 
@@ -30,12 +29,12 @@ record AvModerationNotices(BareJid room, String media) {
     Element whitelist(MediaModeration now, boolean removed) {
         return JsonMessage.of(json -> {
             writeHeader(json);
-            json.writeObjectFieldStart("whitelists");
-            json.writeFieldName(media);
+            json.writeObjectPropertyStart("whitelists");
+            json.writeName(media);
             Json.write(json, now.whitelist());
             json.writeEndObject();
             if (removed) {
-                json.writeBooleanField("removed", true);
+                json.writeBooleanProperty("removed", true);
             }
         });
     }
@@ -48,9 +47,9 @@ record AvModerationNotices(BareJid room, String media) {
     Element approved(boolean allowed, @Nullable String by) {
         return JsonMessage.of(json -> {
             writeHeader(json);
-            json.writeBooleanField(allowed ? "approved" : "removed", true);
+            json.writeBooleanProperty(allowed ? "approved" : "removed", true);
             if (by != null) {
-                json.writeStringField("from", by);
+                json.writeStringProperty("from", by);
             }
         });
     }

@@ -34,9 +34,9 @@ record LobbyAdmissionRules(LobbyService lobby, RoomMetadataService metadata, Bre
             lobby.meetings().rooms().destroy(change, waiting, "Lobby room closed.", room);
         }
         return List.of(JsonMessage.of(json -> {
-            json.writeStringField("type", "lobby-notify");
-            json.writeStringField("event", "LOBBY-ENABLED");
-            json.writeBooleanField("value", membersOnly);
+            json.writeStringProperty("type", "lobby-notify");
+            json.writeStringProperty("event", "LOBBY-ENABLED");
+            json.writeBooleanProperty("value", membersOnly);
         }));
     }
 

@@ -118,10 +118,10 @@ public final class LobbyService implements JitsiService {
     /** Builds the notification that a waiting user has been admitted or rejected. */
     static Element decision(String event, BareJid lobby, Occupant occupant) {
         return JsonMessage.of(json -> {
-            json.writeStringField("type", "lobby-notify");
-            json.writeStringField("event", event);
-            json.writeStringField("value", lobby + "/" + occupant.nick());
-            json.writeStringField("name", JitsiProtocolConstants.displayName(occupant));
+            json.writeStringProperty("type", "lobby-notify");
+            json.writeStringProperty("event", event);
+            json.writeStringProperty("value", lobby + "/" + occupant.nick());
+            json.writeStringProperty("name", JitsiProtocolConstants.displayName(occupant));
         });
     }
 

@@ -1,7 +1,5 @@
 package org.trestle.feature.jitsi.metadata;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +19,7 @@ import org.trestle.protocol.stanza.StanzaError;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Login;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider.Service;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
@@ -34,10 +33,10 @@ record MetadataRules(RoomMetadataService service, JitsiServiceContext meetings, 
     @Override
     public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
         return meetings.message(service, room, newcomer, JsonMessage.of(room, json -> {
-            json.writeStringField("type", RoomMetadataService.TYPE);
-            json.writeObjectFieldStart("metadata");
+            json.writeStringProperty("type", RoomMetadataService.TYPE);
+            json.writeObjectPropertyStart("metadata");
             for (var each : service.withSettings(room, data.get(room)).entrySet()) {
-                json.writeFieldName(each.getKey());
+                json.writeName(each.getKey());
                 Json.write(json, each.getValue());
             }
             services(json, newcomer.jid());
@@ -52,27 +51,27 @@ record MetadataRules(RoomMetadataService service, JitsiServiceContext meetings, 
                 : null;
     }
 
-    private void services(JsonGenerator json, Jid participant) throws IOException {
+    private void services(JsonGenerator json, Jid participant) {
         ExtDiscoServiceProvider offered = meetings.services(participant);
         var logins = offered.logins(
                 participant.bare().toString(), meetings.loginReference(participant), meetings.relayPayer(participant));
-        json.writeArrayFieldStart("services");
+        json.writeArrayPropertyStart("services");
         for (Service each : offered.services()) {
             Login login = each.type().equals("stun") ? null : logins.of(each);
             if (login == null && !each.type().equals("stun")) {
                 continue; // Skip a TURN server for which there are no credentials.
             }
             json.writeStartObject();
-            json.writeStringField("type", each.type());
-            json.writeStringField("transport", each.transport());
-            json.writeStringField("host", each.withUrlHost().host());
-            json.writeStringField("port", Integer.toString(each.port()));
+            json.writeStringProperty("type", each.type());
+            json.writeStringProperty("transport", each.transport());
+            json.writeStringProperty("host", each.withUrlHost().host());
+            json.writeStringProperty("port", Integer.toString(each.port()));
             if (login != null) {
-                json.writeStringField("restricted", "1");
-                json.writeStringField("username", login.username());
-                json.writeStringField("password", login.password());
+                json.writeStringProperty("restricted", "1");
+                json.writeStringProperty("username", login.username());
+                json.writeStringProperty("password", login.password());
                 if (login.expires() != null) {
-                    json.writeStringField("expires", DateTimeFormatter.ISO_INSTANT.format(login.expires()));
+                    json.writeStringProperty("expires", DateTimeFormatter.ISO_INSTANT.format(login.expires()));
                 }
             }
             json.writeEndObject();

@@ -68,8 +68,8 @@ public final class RoomMetadataService implements JitsiService {
                 // Send the new metadata to all occupants. Empty metadata is not sent, because it means that the meeting
                 // has ended.
                 all.send(this, room, occupant -> true, JsonMessage.of(room, json -> {
-                    json.writeStringField("type", TYPE);
-                    json.writeFieldName("metadata");
+                    json.writeStringProperty("type", TYPE);
+                    json.writeName("metadata");
                     Json.write(json, withSettings(room, after));
                 }));
             }

@@ -123,13 +123,13 @@ public final class SpeakerStatsService implements JitsiService {
         long now = now();
         if (!stored.isEmpty()) {
             Objects.requireNonNull(meetings).send(this, room, newcomer::equals, JsonMessage.of(json -> {
-                json.writeStringField("type", TYPE);
-                json.writeObjectFieldStart("users");
+                json.writeStringProperty("type", TYPE);
+                json.writeObjectPropertyStart("users");
                 for (String nick : stored.keySet()) {
                     SpeakerTime speaker = SpeakerTime.of(stored, nick).until(now);
-                    json.writeObjectFieldStart(nick);
-                    json.writeStringField("displayName", speaker.name());
-                    json.writeNumberField("totalDominantSpeakerTime", speaker.total());
+                    json.writeObjectPropertyStart(nick);
+                    json.writeStringProperty("displayName", speaker.name());
+                    json.writeNumberProperty("totalDominantSpeakerTime", speaker.total());
                     json.writeEndObject();
                 }
                 json.writeEndObject();

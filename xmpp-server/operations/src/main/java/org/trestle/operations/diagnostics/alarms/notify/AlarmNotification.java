@@ -61,17 +61,17 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
     byte[] json() {
         return Json.bytes(json -> {
             json.writeStartObject();
-            json.writeStringField("event", event.name().toLowerCase(Locale.ROOT));
-            json.writeStringField("id", id);
-            json.writeStringField("type", alarm.type());
-            json.writeStringField("about", alarm.about());
-            json.writeStringField("failureReason", alarm.reason());
-            json.writeStringField("words", alarm.description());
-            json.writeStringField("cure", alarm.remedy());
-            json.writeStringField("text", subject()); // Chat services display the "text" field as the message.
-            json.writeStringField("node", node);
-            json.writeStringField("at", at.toString());
-            json.writeNumberField("heldBack", suppressed);
+            json.writeStringProperty("event", event.name().toLowerCase(Locale.ROOT));
+            json.writeStringProperty("id", id);
+            json.writeStringProperty("type", alarm.type());
+            json.writeStringProperty("about", alarm.about());
+            json.writeStringProperty("failureReason", alarm.reason());
+            json.writeStringProperty("words", alarm.description());
+            json.writeStringProperty("cure", alarm.remedy());
+            json.writeStringProperty("text", subject()); // Chat services display the "text" field as the message.
+            json.writeStringProperty("node", node);
+            json.writeStringProperty("at", at.toString());
+            json.writeNumberProperty("heldBack", suppressed);
             json.writeEndObject();
         });
     }
