@@ -45,6 +45,20 @@
         <version>${assembly.plugin.version}</version>
         <executions>
           <execution>
+            <id>sqlite-natives</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <finalName>sqlite-jdbc-${sqlite.version}</finalName>
+              <attach>false</attach>
+              <descriptors>
+                <descriptor>src/assembly/sqlite-natives.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+          <execution>
             <id>distribution</id>
             <phase>package</phase>
             <goals>

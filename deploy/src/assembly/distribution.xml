@@ -103,6 +103,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>${project.build.directory}/sqlite-jdbc-${sqlite.version}-natives-linux.jar</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>../xmpp-server/extensions/edge-proxy/target/edge-proxy.libraries</source>
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
@@ -185,6 +190,7 @@
       <useProjectArtifact>false</useProjectArtifact>
       <excludes>
         <exclude>org.trestle:*</exclude>
+        <exclude>org.xerial:sqlite-jdbc:jar:natives-linux:*</exclude>
       </excludes>
       <fileMode>0644</fileMode>
     </dependencySet>

@@ -10,8 +10,9 @@ folder, and on Debian in /usr/share/common-licenses/Apache-2.0.
 
 THIRD-PARTY NOTICES
 
-The folder lib contains these libraries, unmodified. Their sources are published on Maven Central
-or at the given address. The license and notice files that a library provides are inside its JAR,
+The folder lib contains these libraries, unmodified, except that SQLite's binaries for unsupported
+processors are omitted. Their sources are published on Maven Central or at the given address.
+The license and notice files that a library provides are inside its JAR,
 except those of Netty, which are in share/doc/trestle/netty (on Debian, below /usr).
 A bundled Java runtime has its own notices in runtime/legal. The container image has the licenses
 of its C library and its tools in /usr/share/doc, where the file SOURCES names their sources.
