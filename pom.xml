@@ -31,6 +31,7 @@
     <module>xmpp-server/extensions/call-bridge</module>
     <module>xmpp-server/extensions/edge-proxy</module>
     <module>xmpp-server/core</module>
+    <module>xmpp-server/extension-api</module>
     <module>xmpp-server/admin</module>
     <module>xmpp-server/services</module>
     <module>xmpp-server/extensions/chat</module>
@@ -279,6 +280,11 @@
         <artifactId>core</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.trestle</groupId>
+        <artifactId>extension-api</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.trestle</groupId>

@@ -51,6 +51,10 @@
       <artifactId>core</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>extension-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>

@@ -20,10 +20,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>component-auth</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>turn-relay</artifactId>
     </dependency>
     <dependency>
@@ -80,6 +76,11 @@
       <groupId>org.trestle</groupId>
       <artifactId>base</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
+      <artifactId>cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

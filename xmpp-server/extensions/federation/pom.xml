@@ -44,6 +44,10 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
+      <artifactId>extension-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.trestle</groupId>
       <artifactId>admin</artifactId>
     </dependency>
     <dependency>

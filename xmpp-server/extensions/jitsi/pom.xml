@@ -44,7 +44,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>admin</artifactId>
+      <artifactId>extension-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>

@@ -103,6 +103,7 @@ final class ArchitectureTest {
         "xmpp-server/runtime, runtime",
         "xmpp-server/connector, bridge.connector bridge.link bridge.http",
         "xmpp-server/core, xmpp server",
+        "xmpp-server/extension-api, admin.capability admin.alarm admin.settings admin.backup",
         "xmpp-server/admin, admin",
         "xmpp-server/services, feature",
         "xmpp-server/extensions/chat, feature",

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.base.budget.BoundedExecutors;
-import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.operations.backup.BackupCreator;
 import org.trestle.operations.backup.schedule.BackupAgeAlarm;
 import org.trestle.operations.backup.schedule.BackupScheduleCommands;

@@ -31,7 +31,7 @@ import org.trestle.edge.TestEdge;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
-import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.operations.backup.FormerMemberProbe;
 import org.trestle.operations.backup.TrialIsolation;
 import org.trestle.testing.RefusingPort;

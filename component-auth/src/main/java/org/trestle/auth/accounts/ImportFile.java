@@ -16,8 +16,8 @@ import org.trestle.auth.csv.AccountColumns;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
 import org.trestle.auth.csv.PasswordFieldCheck;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,

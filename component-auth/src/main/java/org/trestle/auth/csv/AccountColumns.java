@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * The position of the addresses and the passwords in a CSV file of accounts. A file without a heading has these two

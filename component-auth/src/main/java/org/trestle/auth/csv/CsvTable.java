@@ -17,6 +17,7 @@ import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
 import org.apache.commons.io.input.ProxyReader;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * A parsed CSV file of users.

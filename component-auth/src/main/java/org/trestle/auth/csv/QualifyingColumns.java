@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TextDecoder;
 
 /** The columns of a file of accounts that qualify a row's name, its password or its user's right to log in. */
 public final class QualifyingColumns {

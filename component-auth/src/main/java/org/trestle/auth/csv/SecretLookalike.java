@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * What a line can be other than a secret. Tools print words within syntax. A generated password has such punctuation but hardly

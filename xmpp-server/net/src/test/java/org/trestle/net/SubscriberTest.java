@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.net.InetAddress;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.IpRateLimitKey;
 import org.trestle.base.address.TransportAddress;
 import org.trestle.turn.relay.PerAddressLimiter;
 

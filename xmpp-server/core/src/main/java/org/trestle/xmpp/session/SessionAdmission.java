@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.IpRateLimitKey;
 import org.trestle.base.budget.ConcurrencyLimiter;
 import org.trestle.base.budget.Priority;
 import org.trestle.base.budget.ResourceBudget;

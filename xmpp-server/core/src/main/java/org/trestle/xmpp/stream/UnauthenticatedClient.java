@@ -4,7 +4,7 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.IpRateLimitKey;
 
 /** A client that sends requests before it logs in, and what features remember about it. Confined to its stream's event loop. */
 public final class UnauthenticatedClient {

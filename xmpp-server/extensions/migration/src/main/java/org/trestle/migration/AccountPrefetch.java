@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.feature.imports.ArchivePager;
+import org.trestle.admin.backup.ArchivePager;
 import org.trestle.feature.pubsub.AccountPepDataAccess;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.xml.Element;

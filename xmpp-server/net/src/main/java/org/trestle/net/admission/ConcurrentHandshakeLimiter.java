@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.IpRateLimitKey;
 import org.trestle.base.budget.LatencyHistogram;
 import org.trestle.base.budget.LimitedResource;
 import org.trestle.base.budget.Principal;

@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.IpRateLimitKey;
+import org.trestle.base.address.IpRateLimitKey;
 import org.trestle.base.budget.Principal;
 
 /**

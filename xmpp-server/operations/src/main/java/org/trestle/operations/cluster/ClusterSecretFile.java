@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.text.Normalizer;
-import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.text.TextDecoder;
 import org.trestle.cluster.formation.ConfiguredPeers;
 import org.trestle.cluster.pki.ClusterSecret;
 import org.trestle.runtime.console.ConfiguredSecret;

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * Parses a hand-written HOCON file and the files that it includes, and reports mistakes with their line numbers. The

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.SecretLookalike;
-import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.text.TextDecoder;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**

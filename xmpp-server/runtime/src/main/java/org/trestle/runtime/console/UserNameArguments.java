@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.csv.TextDecoder;
 import org.trestle.base.prep.CredentialNormalizer;
+import org.trestle.base.text.TextDecoder;
 
 /**
  * Interprets the names of users in the arguments and options of all commands, before their handlers run. A name without a

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.text.TextDecoder;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.UrlEncoding;
 import org.trestle.protocol.json.Json;

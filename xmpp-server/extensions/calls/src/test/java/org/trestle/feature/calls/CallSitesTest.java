@@ -15,7 +15,7 @@ import org.trestle.feature.calls.live.AvailableCallBridge;
 import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.feature.calls.space.MeetingSpaceField;
-import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.xmpp.policy.DrainingSites;
 
 /** Tests which bridge hosts a call when a site fails or is drained. This node is in the west. */

@@ -17,7 +17,7 @@ import org.trestle.auth.csv.ColumnNames;
 import org.trestle.auth.csv.ColumnPolicy;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
-import org.trestle.auth.csv.TextDecoder;
+import org.trestle.base.text.TextDecoder;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.jid.Jid;

@@ -37,7 +37,7 @@ import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.feature.bytestreams.SocksProxy.Login;
-import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.buffer.ConnectionResourceBudgets;
 import org.trestle.net.peer.ProxyProtocol;

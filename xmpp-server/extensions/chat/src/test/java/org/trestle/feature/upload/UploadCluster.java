@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.base.budget.ResourceBudget;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.feature.upload.http.UploadRoute;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.operations.web.TestHttpServer;

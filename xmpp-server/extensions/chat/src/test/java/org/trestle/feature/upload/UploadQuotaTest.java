@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.auth.accounts.LoginCredential;
 import org.trestle.cluster.api.Change;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.feature.upload.catalog.UploadPolicy;
 import org.trestle.feature.upload.catalog.UploadRecord;
 import org.trestle.feature.upload.catalog.UploadUsage;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.cluster.api.NodeDownReason;
-import org.trestle.feature.upload.InMemoryMembers;
+import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.operations.cluster.ClusterCapability;
 
 /** A member that its service manager restarts in vain answers for a moment each time, but stays missing. */

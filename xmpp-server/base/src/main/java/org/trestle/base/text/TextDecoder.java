@@ -1,4 +1,4 @@
-package org.trestle.auth.csv;
+package org.trestle.base.text;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package org.trestle.auth.attempts;
+package org.trestle.base.address;
 
 import java.net.Inet6Address;
 import java.net.InetAddress;

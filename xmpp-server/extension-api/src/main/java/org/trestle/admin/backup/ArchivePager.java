@@ -1,4 +1,4 @@
-package org.trestle.feature.imports;
+package org.trestle.admin.backup;
 
 import java.time.Duration;
 import java.util.List;

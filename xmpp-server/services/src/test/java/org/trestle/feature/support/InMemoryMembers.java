@@ -1,4 +1,4 @@
-package org.trestle.feature.upload;
+package org.trestle.feature.support;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -39,19 +39,18 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TestStatus;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.feature.support.TestCapabilities;
 import org.trestle.store.ShiftedTimers;
 
 /** Members of one cluster in this process, with shared tables, direct RPCs and a clock that the test advances. */
 public final class InMemoryMembers implements Timers {
-    final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
+    public final LocalTables tables = new LocalTables(TestCapabilities.TABLES);
 
     private final List<Member> members = new CopyOnWriteArrayList<>();
     private final Set<Runnable> scheduled = ConcurrentHashMap.newKeySet();
     private final AtomicLong nanos = new AtomicLong();
 
     /** The members from before a takeover that have not rejoined. */
-    volatile List<SiteRecovery.FormerMember> former = List.of();
+    public volatile List<SiteRecovery.FormerMember> former = List.of();
 
     /** One member. The first member that is up leads. */
     public final class Member implements Cluster, NodeRpc {
