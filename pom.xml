@@ -34,6 +34,7 @@
     <module>xmpp-server/extension-api</module>
     <module>xmpp-server/admin</module>
     <module>xmpp-server/services</module>
+    <module>xmpp-server/operations</module>
     <module>xmpp-server/extensions/chat</module>
     <module>xmpp-server/extensions/calls</module>
     <module>xmpp-server/extensions/federation</module>
@@ -41,7 +42,6 @@
     <module>xmpp-server/extensions/identity</module>
     <module>xmpp-server/extensions/edge</module>
     <module>xmpp-server/extensions/migration</module>
-    <module>xmpp-server/operations</module>
     <module>xmpp-server</module>
     <module>deploy/fault-histories</module>
     <module>deploy/benchmarks</module>

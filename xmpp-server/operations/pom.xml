@@ -53,10 +53,6 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>edge-proxy</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>core</artifactId>
     </dependency>
     <dependency>
@@ -70,22 +66,6 @@
     <dependency>
       <groupId>org.trestle</groupId>
       <artifactId>services</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>chat</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>calls</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>federation</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>edge</artifactId>
     </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>
@@ -176,35 +156,7 @@
     </dependency>
     <dependency>
       <groupId>org.trestle</groupId>
-      <artifactId>jitsi</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>identity</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
       <artifactId>services</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>chat</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>calls</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.trestle</groupId>
-      <artifactId>jitsi</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -3,6 +3,8 @@ package org.trestle;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.Graphs;
@@ -19,7 +21,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -94,6 +98,17 @@ final class ArchitectureTest {
                 .toArray(String[]::new);
     }
 
+    /** @param module a regular expression for the directory of a module */
+    private static DescribedPredicate<JavaClass> areIn(String module) {
+        Predicate<String> isInModule =
+                Pattern.compile("/" + module + "/target/").asPredicate();
+        return DescribedPredicate.describe(
+                "are in " + module,
+                type -> type.getSource()
+                        .filter(source -> isInModule.test(source.getUri().toString()))
+                        .isPresent());
+    }
+
     @ParameterizedTest
     @CsvSource({
         "xmpp-server/base, base",
@@ -119,10 +134,30 @@ final class ArchitectureTest {
         "xmpp-server, node"
     })
     void aPackageNameTellsTheModule(String module, String roots) {
-        DescribedPredicate<JavaClass> inModule = DescribedPredicate.describe(
-                "are in " + module,
-                type -> type.getSource().orElseThrow().getUri().getPath().contains("/" + module + "/target/"));
-        rules.holds(classes().that(inModule).should().resideInAnyPackage(packages(roots)));
+        rules.holds(classes().that(areIn(module)).should().resideInAnyPackage(packages(roots)));
+    }
+
+    /** A dependency of any scope would keep the main job from being built and tested without that extension. */
+    @Test
+    void onlyExtensionsAndTheAssemblyDependOnExtensions() throws IOException {
+        Path assembly = Repository.file("xmpp-server");
+        Map<Boolean, List<Path>> byIsExtension = Repository.modules().stream()
+                .filter(module -> !module.equals(assembly) && !module.startsWith(Repository.file("deploy")))
+                .collect(Collectors.partitioningBy(module -> module.startsWith(assembly.resolve("extensions"))));
+        assertTrue(byIsExtension.get(false).contains(assembly.resolve("operations")));
+        assertTrue(byIsExtension.get(true).contains(assembly.resolve("extensions/chat")));
+        for (Path module : byIsExtension.get(false)) {
+            String pom = Files.readString(module.resolve("pom.xml"));
+            for (Path extension : byIsExtension.get(true)) {
+                assertFalse(
+                        pom.contains("<artifactId>" + extension.getFileName() + "</artifactId>"),
+                        module + " must not depend on " + extension);
+            }
+        }
+        rules.holds(noClasses()
+                .that(areIn("xmpp-server/operations"))
+                .should()
+                .dependOnClassesThat(areIn("xmpp-server/extensions/[^/]+")));
     }
 
     @Test

@@ -8,11 +8,13 @@ import org.trestle.admin.ssh.SshCommands;
 import org.trestle.admin.ssh.SshListenerStatus;
 import org.trestle.admin.ssh.SshService;
 import org.trestle.admin.ssh.TabCompletionValueProvider;
+import org.trestle.admin.web.api.AdminApi;
 import org.trestle.admin.web.login.AdminAccounts;
 import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.admin.web.login.SingleSignOn;
 import org.trestle.auth.accounts.SshAccessStore;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.live.ParticipantControl;
@@ -119,16 +121,7 @@ final class AdminInterfaceWiring {
                 options.xmpp().limits(),
                 administrators,
                 commands,
-                new ApiV1Route.Parts(
-                        cluster,
-                        runtime.settings,
-                        access.callBridges,
-                        services.externalRelays,
-                        monitoring.allAlarms,
-                        CallsCapability.stores(node),
-                        new ParticipantControl(
-                                CallsCapability.stores(node).calls(), runtime.timers, services.service::sendIq),
-                        runtime.timers::now),
+                List.of(apiV1(administrators)),
                 services.relays,
                 monitoring.reachability.route(administrators),
                 services.failoverHosts,
@@ -137,6 +130,20 @@ final class AdminInterfaceWiring {
                 node.hooks().httpsProtocols(),
                 runtime.pages,
                 services.gate);
+    }
+
+    private AdminApi apiV1(AdminAuthenticator administrators) {
+        ApiV1Route.Parts parts = new ApiV1Route.Parts(
+                cluster,
+                runtime.settings,
+                access.callBridges,
+                services.externalRelays,
+                monitoring.allAlarms,
+                CallsCapability.stores(node),
+                new ParticipantControl(CallsCapability.stores(node).calls(), runtime.timers, services.service::sendIq),
+                runtime.timers::now);
+        return new AdminApi(
+                executor -> new ApiV1Route(parts, administrators, executor), ApiV1OpenApiWriter::writePaths);
     }
 
     private Subsystem edgeTunnels(WebService.Dependencies web) throws ConsoleException {

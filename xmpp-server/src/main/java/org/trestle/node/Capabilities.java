@@ -100,7 +100,7 @@ public final class Capabilities {
                             node.cluster(), node.store(), node.timers(), core.services.queryExecutor)),
             capability(
                     RoomsCapability.declaration(GroupSections::ownAffiliations),
-                    (node, core) -> new RoomsCapability.Parts(core.store::storedDataOf, core.services.service::rooms)),
+                    (node, core) -> new RoomsCapability.Parts(core.store::storedDataOf, core::rooms)),
 
             // The XMPP service and the cluster.
             capability(CallBridgeCapability.DECLARATION, (node, core) -> core.monitoring.timeline),

@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.DependentData;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
@@ -18,11 +20,15 @@ import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.join.CallLocator;
+import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.admin.FederationCapability;
 import org.trestle.feature.groups.SharedRosterSync;
+import org.trestle.feature.muc.MucFeature;
+import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.feature.turn.TurnAdminOperations;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.BackupRules;
 import org.trestle.operations.backup.FormerMemberProbe;
 import org.trestle.operations.backup.LiveOriginalGuard;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
@@ -135,17 +141,19 @@ final class NodeCore {
                 cluster, cluster, runtime.store, FileCopies.of(hooks.parts()).soleCopies());
         pkiFiles = new PkiFileResolver(runtime.files, services.changes::current);
         identities = new TlsIdentityArgumentLoader(pkiFiles, CertificateValidator.of(config));
+        List<DependentData> dependents = Capability.dependentDataOf(context.capabilities());
         store = new StoreCommands(
-                cluster, runtime.store, FileCopies.of(hooks.parts()).damagedCopies()::getAsInt);
+                cluster, runtime.store, FileCopies.of(hooks.parts()).damagedCopies()::getAsInt, dependents);
         ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files, optionsCheck);
         backups = new BackupCreator(
                 cluster,
                 new ClusterQuery(cluster),
+                new BackupRules(context.capabilities()),
                 ownFiles,
                 services.changes::current,
                 services.queryExecutor,
                 timers::now);
-        backups.add(new StoreBackup(cluster, runtime.store));
+        backups.add(new StoreBackup(cluster, runtime.store, dependents));
         nodeList = new NodeListQuery(cluster)
                 .serve(
                         new NodeAddress(config.listen().address(), config.node().componentPort()),
@@ -200,6 +208,13 @@ final class NodeCore {
                 optionsCheck::warnAfterJoin);
     }
 
+    /** Returns the operator's access to the rooms, or null if XMPP is not running. */
+    @Nullable
+    RoomOperatorActions rooms() {
+        MucFeature rooms = services.service.feature(MucFeature.class);
+        return rooms == null ? null : rooms.operatorActions();
+    }
+
     CallsCapability.Parts forCalls() {
         return new CallsCapability.Parts(
                 new CallLocator.LocalBridges(
@@ -216,7 +231,7 @@ final class NodeCore {
                 services.xmppSettings.buffers(),
                 services.edges.links()::connect,
                 services.edges::hasEdges,
-                services.service::federation,
+                () -> (Federation) services.service.federation(),
                 services.xmppSettings::federateWith);
     }
 
@@ -257,8 +272,7 @@ final class NodeCore {
                 drain,
                 monitoring.restarts,
                 InstalledConfigCheck.ofThisProcess(options.arguments())::require,
-                () -> runtime.store.health().isComplete(),
-                services.edges.control());
+                () -> runtime.store.health().isComplete());
     }
 
     FloatingAddressMonitor forFloatingAddresses() {

@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
@@ -56,6 +57,7 @@ final class NodeDiagnostics implements AutoCloseable {
         ClusterDnsTopologyProvider topologySource = new ClusterDnsTopologyProvider(
                 cluster,
                 settings,
+                Capability.serverDomainsOf(Capabilities.declarations()),
                 config.advertised(),
                 services.relays::all,
                 () -> hasProxies || services.edges.origin() != null,

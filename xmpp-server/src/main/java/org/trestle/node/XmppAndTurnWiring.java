@@ -95,7 +95,8 @@ final class XmppAndTurnWiring {
         resolver = new DnsResolver(() -> changes.current().dns());
         AcmeStore issued = new AcmeStore(cluster.tables());
         challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
-        AcmeDnsNameSelector acmeNames = new AcmeDnsNameSelector(options.acme(), cluster, settings);
+        AcmeDnsNameSelector acmeNames = new AcmeDnsNameSelector(
+                options.acme(), cluster, settings, Capability.serverDomainsOf(Capabilities.declarations()));
         keys = new NodeCertificates(
                 config,
                 runtime.files,

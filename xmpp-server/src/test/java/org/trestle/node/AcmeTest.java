@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.shredzone.acme4j.toolbox.AcmeUtils;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.settings.HostedDomain;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Change;
@@ -150,7 +151,11 @@ final class AcmeTest {
                 new AcmeRenewer.Dependencies(
                         config,
                         cluster,
-                        new AcmeDnsNameSelector(config, cluster, node.settings()),
+                        new AcmeDnsNameSelector(
+                                config,
+                                cluster,
+                                node.settings(),
+                                Capability.serverDomainsOf(Capabilities.declarations())),
                         rows,
                         new AcmeChallengeStore(node.cluster().tables(), this::now),
                         PREFLIGHT,

@@ -54,6 +54,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.feature.calls.admin.BridgeSetupCommands;
+import org.trestle.feature.calls.admin.CallDrainSteps;
 import org.trestle.feature.calls.admin.CallQualityCommands;
 import org.trestle.feature.calls.admin.CallsCapability;
 import org.trestle.feature.calls.admin.JoinPageCommands;
@@ -92,6 +93,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.operations.backup.BackupCapability;
 import org.trestle.operations.backup.BackupCommands;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.BackupRules;
 import org.trestle.operations.backup.LiveOriginalGuard;
 import org.trestle.operations.backup.NodeSettingsAndKeyFiles;
 import org.trestle.operations.backup.schedule.BackupScheduleCapability;
@@ -337,6 +339,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         return new BackupCreator(
                 clusterOf(node),
                 new ClusterQuery(clusterOf(node)),
+                new BackupRules(Capabilities.declarations()),
                 nodeFiles,
                 this::state,
                 Runnable::run,
@@ -691,13 +694,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         NodeDrain drain = new NodeDrain(new NodeDrain.Dependencies(
                 cluster(), this, turn, 5223, 0, 0, floating.query::query, host -> true, new FrozenTimers()));
         SiteDrain siteDrain = new SiteDrain(new SiteDrain.Dependencies(
-                cluster(),
-                drain,
-                fakes.node().hooks(),
-                new FakeEdges(new EdgeStore(tables)),
-                new LiveCallStore(cluster(), new FrozenTimers()::now, random),
-                new FrozenTimers(),
-                new SimpleMeterRegistry()));
+                cluster(), drain, fakes.node().hooks(), new FrozenTimers(), new SimpleMeterRegistry()));
+        CallDrainSteps.install(fakes.node().hooks(), new LiveCallStore(cluster(), new FrozenTimers()::now, random));
         Capability<?> drains = DrainCapability.DECLARATION;
         fakes.commands(drains, DrainCommands.definitions(), new DrainCommands(drain));
         fakes.commands(

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.trestle.admin.capability.Capability;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.operations.store.StoreCommands;
@@ -23,7 +24,7 @@ final class FakeStore {
 
     static StoreCommands commands(Cluster first, Cluster second) {
         store(second);
-        return new StoreCommands(first, store(first), () -> 0);
+        return new StoreCommands(first, store(first), () -> 0, Capability.dependentDataOf(Capabilities.declarations()));
     }
 
     /** Returns a store that has no records. It cannot be written. */

@@ -19,6 +19,8 @@ import org.xbill.DNS.Type;
  * @param answered whether a resolver has answered, so that an empty list means that there are no records
  */
 public record SrvTargets(String description, List<Target> all, boolean answered) {
+    /** The port to which other servers connect if a domain has no SRV record (RFC 6120, section 3.2.2). */
+    public static final int DEFAULT_SERVER_PORT = 5269;
 
     /**
      * One target of an SRV record.

@@ -14,6 +14,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule;
+import org.trestle.admin.backup.DependentData;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.base.budget.Limit;
 import org.trestle.cluster.api.TableCatalog;
@@ -45,6 +47,12 @@ public final class Capability<P> {
         void read(Options options) throws ConfigurationException;
     }
 
+    /** Lists the local domains that other servers connect to, and that therefore need DNS records and certificates. */
+    @FunctionalInterface
+    public interface ServerDomains {
+        List<String> of(Tables tables, List<String> accountDomains, List<ReservedDomain> reserved);
+    }
+
     /**
      * A type of alarm.
      *
@@ -72,8 +80,14 @@ public final class Capability<P> {
     private final Supplier<List<SettingsSection<?>>> settings;
     private final Supplier<List<Limit>> limits;
     private final Function<Tables, List<ReservedDomain>> reservedDomains;
+    private final ServerDomains serverDomains;
+    private final List<BackupRule> backupRules;
+    private final List<DependentData> dependentData;
 
     private Capability(Builder<P> builder) {
+        serverDomains = builder.serverDomains;
+        backupRules = List.copyOf(builder.backupRules);
+        dependentData = List.copyOf(builder.dependentData);
         installSteps = List.copyOf(builder.installSteps);
         helpAfter = builder.helpAfter;
         accessSources = List.copyOf(builder.accessSources);
@@ -131,6 +145,25 @@ public final class Capability<P> {
     public static List<ReservedDomain> reservedDomains(List<Capability<?>> capabilities, Tables tables) {
         return capabilities.stream()
                 .flatMap(capability -> capability.reservedDomains.apply(tables).stream())
+                .toList();
+    }
+
+    /** Returns the {@link ServerDomains} of all these capabilities. */
+    public static ServerDomains serverDomainsOf(List<Capability<?>> capabilities) {
+        return (tables, accountDomains, reserved) -> capabilities.stream()
+                .flatMap(capability -> capability.serverDomains.of(tables, accountDomains, reserved).stream())
+                .toList();
+    }
+
+    public static List<BackupRule> backupRulesOf(List<Capability<?>> capabilities) {
+        return capabilities.stream()
+                .flatMap(capability -> capability.backupRules.stream())
+                .toList();
+    }
+
+    public static List<DependentData> dependentDataOf(List<Capability<?>> capabilities) {
+        return capabilities.stream()
+                .flatMap(capability -> capability.dependentData.stream())
                 .toList();
     }
 
@@ -219,6 +252,9 @@ public final class Capability<P> {
         private Supplier<List<Limit>> limits = List::of;
         private Supplier<List<SettingsSection<?>>> settings = List::of;
         private Function<Tables, List<ReservedDomain>> reservedDomains = tables -> List.of();
+        private ServerDomains serverDomains = (tables, accountDomains, reserved) -> List.of();
+        private final List<BackupRule> backupRules = new ArrayList<>();
+        private final List<DependentData> dependentData = new ArrayList<>();
 
         private Builder() {}
 
@@ -349,6 +385,21 @@ public final class Capability<P> {
          */
         public Builder<P> settings(Supplier<List<SettingsSection<?>>> sections) {
             settings = sections;
+            return this;
+        }
+
+        public Builder<P> backupRule(BackupRule rule) {
+            backupRules.add(rule);
+            return this;
+        }
+
+        public Builder<P> dependentData(DependentData data) {
+            dependentData.add(data);
+            return this;
+        }
+
+        public Builder<P> serverDomains(ServerDomains reader) {
+            serverDomains = reader;
             return this;
         }
 

@@ -37,6 +37,7 @@ public final class NodeHooks {
     private final List<UnaryOperator<SaslMechanisms>> mechanisms = new CopyOnWriteArrayList<>();
 
     private final List<Supplier<List<SiteService>>> siteServices = new CopyOnWriteArrayList<>();
+    private final List<SiteDrainStep> siteDrainSteps = new CopyOnWriteArrayList<>();
     private volatile UserNameArguments userNames = new UserNameArguments(() -> null, jid -> false);
     private volatile UnaryOperator<ConsoleCommand<?>> stateGuard = UnaryOperator.identity();
     private volatile Function<ConsoleCommand<?>, ConsoleCommand.ChangeDetector> changeDetectors =
@@ -94,6 +95,10 @@ public final class NodeHooks {
     /** Adds edges or call bridges to the overview of the sites. The supplier must not block. */
     public void addSiteServices(Supplier<List<SiteService>> services) {
         siteServices.add(services);
+    }
+
+    public void addSiteDrainStep(SiteDrainStep step) {
+        siteDrainSteps.add(step);
     }
 
     /** Adds secrets that support bundles must not contain. */
@@ -163,6 +168,10 @@ public final class NodeHooks {
     /** Returns the enrolled edges and the connected call bridges that host spaces. Does not block. */
     public List<SiteService> siteServices() {
         return siteServices.stream().flatMap(source -> source.get().stream()).toList();
+    }
+
+    public List<SiteDrainStep> siteDrainSteps() {
+        return List.copyOf(siteDrainSteps);
     }
 
     public List<String> secrets() {

@@ -2,9 +2,12 @@ package org.trestle.admin.settings;
 
 import java.io.IOException;
 import java.util.Objects;
+import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.pki.CaBundle;
 import org.trestle.runtime.shell.ConsoleException;
+import org.trestle.store.blob.BlobStore;
+import org.trestle.store.blob.S3BlobStore;
 import org.trestle.store.blob.S3CredentialSource;
 import org.trestle.store.blob.S3Location;
 
@@ -16,6 +19,15 @@ public final class BucketOptions {
             "[--secret-file FILE] [--token-file FILE] [--credentials SOURCE] [--region REGION] [--virtual-host] [--bundle FILE]";
 
     private BucketOptions() {}
+
+    /** Creates the store for a bucket, without contacting it. */
+    public static BlobStore connect(S3Location location) throws IOException {
+        String remedy = "give its CA to \"xmpp upload s3 enable\" with --bundle";
+        return new S3BlobStore(
+                location,
+                OutboundHttpDefaults.trust(location.trust().isEmpty() ? null : location.trust(), remedy)
+                        .getSocketFactory());
+    }
 
     /** Returns the bucket that a request names, and prompts for its secret key if necessary. */
     public static S3Location location(ConsoleRequest request) throws ConsoleException, IOException {

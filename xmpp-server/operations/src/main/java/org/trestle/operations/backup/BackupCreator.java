@@ -54,6 +54,7 @@ public final class BackupCreator {
     private final ClusterQuery query;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
+    private final BackupRules rules;
     private final BackupSections sections = new BackupSections();
 
     /**
@@ -65,12 +66,14 @@ public final class BackupCreator {
     public BackupCreator(
             Cluster cluster,
             ClusterQuery query,
+            BackupRules rules,
             NodeSettingsAndKeyFiles files,
             Supplier<LocalNodeSettings> state,
             Executor executor,
             InstantSource clock) {
         this.cluster = cluster;
         this.query = query;
+        this.rules = rules;
         this.clock = clock;
         query.register(
                 FILES,
@@ -103,6 +106,10 @@ public final class BackupCreator {
 
     BackupSections sections() {
         return sections;
+    }
+
+    BackupRules rules() {
+        return rules;
     }
 
     SecureRandom random() {
@@ -196,8 +203,10 @@ public final class BackupCreator {
                 out,
                 cipher,
                 contents,
+                rules,
                 sections.withData(state),
-                new BackupSection.Selection(state, BackupSections.savedOwners(tables, cluster.tables()), includesS3),
+                new BackupSection.Selection(
+                        state, BackupSections.savedOwners(rules, tables, cluster.tables()), includesS3),
                 absent);
         out.flush();
         return summary;

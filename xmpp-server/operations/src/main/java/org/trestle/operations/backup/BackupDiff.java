@@ -5,19 +5,19 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.PubSubNodeHolders;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.maintenance.RoomBackup;
-import org.trestle.feature.upload.catalog.DeletedAccountUploads;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -41,7 +41,8 @@ final class BackupDiff {
     /** The guest accounts that are absent from the backup but are kept. */
     private final Set<String> keptAccounts = new HashSet<>();
 
-    private final RoomBackup rooms = new RoomBackup();
+    private final BackupRules rules;
+    private final BackupRule.@Nullable RoomComparison rooms;
     private List<Change.Op> occupiedRooms = List.of();
     private boolean tracksDeletions;
 
@@ -58,7 +59,9 @@ final class BackupDiff {
      *     kept
      * @param guests tests whether an account is a guest account, which expires automatically
      */
-    BackupDiff(TablesSnapshot now, boolean running, Predicate<String> guests, WriteSink sink) {
+    BackupDiff(BackupRules rules, TablesSnapshot now, boolean running, Predicate<String> guests, WriteSink sink) {
+        this.rules = rules;
+        this.rooms = rules.newRoomComparison();
         this.now = now;
         this.running = running;
         this.guests = guests;
@@ -67,7 +70,7 @@ final class BackupDiff {
 
     void find(BackupReader backup) throws ConsoleException, IOException {
         Set<String> left = new TreeSet<>(now.names());
-        left.removeIf(table -> !BackupTables.isSaved(now.catalog(), table) || RoomBackup.isRoomTable(table));
+        left.removeIf(table -> !BackupTables.isSaved(now.catalog(), table) || rules.isRoomTable(table));
         while (!backup.table().isEmpty()) {
             left.remove(backup.table());
             tracksDeletions |= backup.table().equals(DeletedAccountTombstones.MIGRATIONS);
@@ -75,7 +78,7 @@ final class BackupDiff {
                 // Read past this table without restoring it. Backups from earlier releases contain tables of transient
                 // state, such as room occupants, which must not be restored.
                 readTable(backup, row -> {});
-            } else if (RoomBackup.isRoomTable(backup.table())) {
+            } else if (rooms != null && rules.isRoomTable(backup.table())) {
                 readTable(backup, rooms::add);
             } else {
                 table(backup, now.rows(backup.table()));
@@ -86,7 +89,10 @@ final class BackupDiff {
                 missing(rows.next());
             }
         }
-        RoomBackup.Plan plan = rooms.plan(now);
+        if (rooms == null) {
+            return;
+        }
+        BackupRule.RoomComparison.Plan plan = rooms.plan(now);
         for (Change.Op op : plan.writes()) {
             sink.accept(op);
         }
@@ -103,7 +109,7 @@ final class BackupDiff {
 
     void restoreOccupiedRooms(Tables tables) throws ConsoleException {
         for (Change.Op room : occupiedRooms) {
-            Await.done(rooms.restoreOccupied(tables, room.key()), Await.CHANGE_TIMEOUT);
+            Await.done(Objects.requireNonNull(rooms).restoreOccupied(tables, room.key()), Await.CHANGE_TIMEOUT);
         }
     }
 
@@ -135,7 +141,8 @@ final class BackupDiff {
             if (!Arrays.equals(here.value(), saved.value())
                     && (!isPreserved(saved.table())
                             || restoredAccounts.contains(BackupTables.owner(saved.table(), saved.key())))) {
-                put(isKeptUpload(saved) ? DeletedAccountUploads.withSavedOwner(here, saved) : saved);
+                BackupRule.Uploads uploads = rules.uploads();
+                put(uploads != null && isKeptUpload(saved) ? uploads.withSavedOwner(here, saved) : saved);
             }
             here = next(rows);
         }

@@ -17,7 +17,6 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.console.DataLoss;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -46,9 +45,9 @@ final class BackupSections {
      * tables, even if the snapshot has an earlier account of the same name. A restore does not recreate them, so their
      * data could pass to another user.
      */
-    static Predicate<String> savedOwners(TablesSnapshot saved, Tables current) {
+    static Predicate<String> savedOwners(BackupRules rules, TablesSnapshot saved, Tables current) {
         Set<String> rooms = new HashSet<>();
-        RoomBackup.rowsToSave(saved, RoomBackup.ROOMS).forEachRemaining(row -> rooms.add(row.key()));
+        rules.rowsToSave(saved, BackupTables.ROOMS).forEachRemaining(row -> rooms.add(row.key()));
         return owner -> {
             Row account = saved.get(BackupTables.ACCOUNTS, owner);
             if (account != null) {
@@ -60,7 +59,7 @@ final class BackupSections {
     }
 
     private static boolean exists(TablesSnapshot tables, String owner) {
-        return tables.get(BackupTables.ACCOUNTS, owner) != null || tables.get(RoomBackup.ROOMS, owner) != null;
+        return tables.get(BackupTables.ACCOUNTS, owner) != null || tables.get(BackupTables.ROOMS, owner) != null;
     }
 
     /** Rejects a backup that contains a section for which no {@link BackupSection} is registered on this node. */

@@ -12,6 +12,9 @@ final class BackupTables {
     /** The accounts table. It comes first in the file because it determines the owners of other rows. */
     static final String ACCOUNTS = "users";
 
+    /** The table with one row for each room. Rooms and accounts own the data of the backup sections. */
+    static final String ROOMS = "rooms";
+
     /** The tables of offline messages and of the records of uploaded files. */
     static final String OFFLINE_MESSAGES = Accounts.DATA_TABLE_PREFIX + "offline";
 

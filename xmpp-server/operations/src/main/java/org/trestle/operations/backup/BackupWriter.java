@@ -17,7 +17,6 @@ import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -57,6 +56,7 @@ final class BackupWriter {
             OutputStream to,
             BackupCipher cipher,
             BackupManifest contents,
+            BackupRules rules,
             List<BackupSection> sections,
             BackupSection.Selection selection,
             List<String> absent)
@@ -66,7 +66,7 @@ final class BackupWriter {
         try (Deflater deflater = new Deflater(Deflater.BEST_SPEED)) {
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(
                     new DeflaterOutputStream(encrypted, deflater, BackupCipher.BLOCK_BYTES), BackupCipher.BLOCK_BYTES));
-            BackupSummary summary = writeContent(out, deflater, contents, sections, selection, absent);
+            BackupSummary summary = writeContent(out, deflater, contents, rules, sections, selection, absent);
             // Closing writes the last block, which marks the file as complete. It must not happen after a failure.
             out.close();
             return summary;
@@ -77,6 +77,7 @@ final class BackupWriter {
             DataOutputStream out,
             Deflater deflater,
             BackupManifest contents,
+            BackupRules rules,
             List<BackupSection> sections,
             BackupSection.Selection selection,
             List<String> absent)
@@ -84,7 +85,7 @@ final class BackupWriter {
         TablesSnapshot tables = selection.tables();
         contents.write(out);
         for (String table : order(tables)) {
-            rows(out, table, rowsToSave(tables, table));
+            rows(out, table, rules.orders().containsKey(table), rules.rowsToSave(tables, table));
         }
         out.writeUTF("");
         Map<String, Long> items = new TreeMap<>();
@@ -136,15 +137,8 @@ final class BackupWriter {
         return names;
     }
 
-    private static Iterator<Row> rowsToSave(TablesSnapshot tables, String table) {
-        if (RoomBackup.isRoomTable(table)) {
-            return RoomBackup.rowsToSave(tables, table);
-        }
-        return PoolBackup.isAddressTable(table) ? PoolBackup.rowsToSave(tables, table) : tables.rows(table);
-    }
-
-    private static void rows(DataOutputStream out, String table, Iterator<Row> rows) throws IOException {
-        boolean hasVersions = RowOrderRestorer.TABLES.contains(table);
+    private static void rows(DataOutputStream out, String table, boolean hasVersions, Iterator<Row> rows)
+            throws IOException {
         out.writeUTF(table);
         out.writeBoolean(hasVersions);
         while (rows.hasNext()) {

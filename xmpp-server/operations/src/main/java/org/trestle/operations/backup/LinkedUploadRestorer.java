@@ -4,14 +4,12 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.trestle.admin.backup.BackupRule;
+import org.trestle.admin.backup.BackupRule.Uploads.StoredFile;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.upload.UploadBackup;
-import org.trestle.feature.upload.catalog.UploadRecord;
-import org.trestle.feature.upload.catalog.UploadStore;
-import org.trestle.feature.upload.links.UploadLinks;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -22,23 +20,24 @@ final class LinkedUploadRestorer {
     private LinkedUploadRestorer() {}
 
     /** Restores the missing records, and returns the uploaders whose content must be restored next. It can be repeated. */
-    static Set<String> restoreRecords(Tables tables, BackupFile file, Predicate<String> returning)
+    static Set<String> restoreRecords(
+            BackupRule.Uploads uploads, Tables tables, BackupFile file, Predicate<String> returning)
             throws ConsoleException, IOException {
         Set<String> saved = new HashSet<>();
-        readRecords(file, (row, upload) -> {
-            if (!returning.test(upload.account())) {
+        readRecords(uploads, file, (row, upload) -> {
+            if (!returning.test(upload.uploader())) {
                 saved.add(upload.id());
             }
         });
         if (saved.isEmpty()) {
             return Set.of();
         }
-        Set<String> linked = file.read(backup -> linkedFiles(backup, returning, saved));
+        Set<String> linked = file.read(backup -> linkedFiles(uploads, backup, returning, saved));
         Set<String> uploaders = new HashSet<>();
         ChunkedTableChange change = new ChunkedTableChange(tables, false, () -> {});
-        readRecords(file, (row, upload) -> {
+        readRecords(uploads, file, (row, upload) -> {
             if (linked.contains(upload.id())) {
-                uploaders.add(upload.account());
+                uploaders.add(upload.uploader());
                 if (tables.get(row.table(), row.key()) == null) {
                     change.add(new Change.Op(row.table(), row.key(), row.value(), false, Change.ANY));
                 }
@@ -52,16 +51,17 @@ final class LinkedUploadRestorer {
 
     @FunctionalInterface
     private interface RecordVisitor {
-        void visit(Row row, UploadRecord upload) throws ConsoleException;
+        void visit(Row row, StoredFile upload) throws ConsoleException;
     }
 
-    private static void readRecords(BackupFile file, RecordVisitor visitor) throws ConsoleException, IOException {
+    private static void readRecords(BackupRule.Uploads uploads, BackupFile file, RecordVisitor visitor)
+            throws ConsoleException, IOException {
         file.read(backup -> {
             while (!backup.table().isEmpty()) {
                 Row row = backup.next();
-                UploadRecord upload =
-                        row != null && row.table().equals(BackupTables.UPLOADS) ? UploadStore.decode(row) : null;
-                if (row != null && upload != null && upload.stored() != null) {
+                StoredFile upload =
+                        row != null && row.table().equals(BackupTables.UPLOADS) ? uploads.storedFile(row) : null;
+                if (row != null && upload != null) {
                     visitor.visit(row, upload);
                 }
             }
@@ -69,18 +69,17 @@ final class LinkedUploadRestorer {
         });
     }
 
-    private static Set<String> linkedFiles(BackupReader backup, Predicate<String> owners, Set<String> among)
+    private static Set<String> linkedFiles(
+            BackupRule.Uploads uploads, BackupReader backup, Predicate<String> owners, Set<String> among)
             throws IOException {
         Set<String> linked = new HashSet<>();
         for (String name = backup.nextSection(); !name.isEmpty(); name = backup.nextSection()) {
-            if (name.equals(UploadBackup.NAME)) {
+            if (name.equals(uploads.section())) {
                 continue;
             }
             for (BackupSection.Entry entry = backup.nextEntry(); entry != null; entry = backup.nextEntry()) {
                 if (owners.test(entry.owner())) {
-                    UploadLinks.in(entry.content()).stream()
-                            .filter(among::contains)
-                            .forEach(linked::add);
+                    uploads.linksIn(entry.content()).filter(among::contains).forEach(linked::add);
                 }
             }
         }

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.AccessKind;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.AccountStatus;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
@@ -18,10 +20,6 @@ import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.calls.space.SavedSpaceRows;
-import org.trestle.feature.groups.GroupAccess;
-import org.trestle.feature.muc.maintenance.RoomBackup;
-import org.trestle.operations.backup.AccessChanges.Kind;
 
 /**
  * Keeps a rollback from undoing a lockout, such as a disabled account, a replaced password or a deleted operator, unless the
@@ -39,20 +37,21 @@ final class LockoutFilter {
     private static final String TURN_KEYS = "turn-keys";
 
     /** The tables in which each row is a credential or a privilege of the holder that its key names. */
-    private static final Map<String, Kind> CREDENTIAL_TABLES = Map.ofEntries(
-            Map.entry(OPERATORS, Kind.OPERATOR),
-            Map.entry("operators.ssh", Kind.SSH),
-            Map.entry(CALL_BRIDGES, Kind.CALL_BRIDGE),
-            Map.entry("callbridge-grants", Kind.CALL_BRIDGE_GRANT),
-            Map.entry(GatewayStore.TABLE, Kind.GATEWAY),
-            Map.entry("turn-users", Kind.TURN_USER),
-            Map.entry(JITSI_TOKENS, Kind.JITSI_TOKEN));
+    private static final Map<String, AccessKind> CREDENTIAL_TABLES = Map.ofEntries(
+            Map.entry(OPERATORS, AccessKind.OPERATOR),
+            Map.entry("operators.ssh", AccessKind.SSH),
+            Map.entry(CALL_BRIDGES, AccessKind.CALL_BRIDGE),
+            Map.entry("callbridge-grants", AccessKind.CALL_BRIDGE_GRANT),
+            Map.entry(GatewayStore.TABLE, AccessKind.GATEWAY),
+            Map.entry("turn-users", AccessKind.TURN_USER),
+            Map.entry(JITSI_TOKENS, AccessKind.JITSI_TOKEN));
 
     /** The releases before 1.8.0, which recorded no dismissals. */
     private static final Pattern WITHOUT_DISMISSALS = Pattern.compile("(0\\.\\d+|1\\.[0-7])\\.\\d.*");
 
     private static final AccountStatus DISABLED = new AccountStatus(true, null);
 
+    private final BackupRules rules;
     private final TablesSnapshot now;
     private final boolean knowsDismissals;
     private final Instant time;
@@ -74,12 +73,14 @@ final class LockoutFilter {
      * @param replacedAccounts the accounts that are known to be other ones than those of their names in the backup
      */
     LockoutFilter(
+            BackupRules rules,
             TablesSnapshot now,
             BackupManifest backup,
             Instant time,
             @Nullable String option,
             Set<String> replacedAccounts) {
         this.knowsDismissals = !WITHOUT_DISMISSALS.matcher(backup.version()).matches();
+        this.rules = rules;
         this.now = now;
         this.time = time;
         this.replacedAccounts = replacedAccounts;
@@ -97,7 +98,7 @@ final class LockoutFilter {
             return keptPasswords.contains(op.key()) ? List.of() : List.of(op);
         }
         if (op.table().equals(TURN_KEYS) || op.table().equals("." + TURN_KEYS)) {
-            return !hasTurnKeys() || isLifted(Kind.TURN_KEY, TURN_KEYS) ? List.of(op) : List.of();
+            return !hasTurnKeys() || isLifted(AccessKind.TURN_KEY, TURN_KEYS) ? List.of(op) : List.of();
         }
         if (op.table().equals(DeletedAccountTombstones.TABLE)) {
             return keptDeletions.contains(op.key()) ? List.of() : List.of(op);
@@ -108,27 +109,20 @@ final class LockoutFilter {
             }
             return List.of(op);
         }
-        Kind credential = CREDENTIAL_TABLES.get(op.table());
+        AccessKind credential = CREDENTIAL_TABLES.get(op.table());
         if (credential != null) {
             return credential(op, credential, current);
         }
         if (op.table().equals(BackupTables.ACCOUNTS)) {
             return account(op, current, saved);
         }
-        if (op.table().equals(SavedSpaceRows.TABLE)) {
-            return space(op, current, saved);
-        }
-        if (op.table().equals(RoomBackup.ROOMS) && current != null) {
-            RoomBackup.promoted(current, saved)
-                    .forEach(user -> returning.add(Kind.ROOM_AFFILIATION, user + " in " + op.key()));
-        } else if (!restoredAccounts.contains(op.key()) && GroupAccess.addsMembership(current, saved)) {
-            returning.add(Kind.GROUP_MEMBER, op.key());
-        }
-        return List.of(op);
+        BackupRule.Access rule = rules.accessOf(op.table());
+        // An account that returns is reported itself, and not again for each of its rights.
+        return rule == null || restoredAccounts.contains(op.key()) ? List.of(op) : grants(rule, op, current, saved);
     }
 
     /** Records a lockout, and returns whether the operator has asked to lift it. */
-    private boolean isLifted(Kind kind, String name) {
+    private boolean isLifted(AccessKind kind, String name) {
         boolean lifted = selected.includes(name);
         usedNames.add(name);
         (lifted ? returning : remaining).add(kind, name);
@@ -146,11 +140,11 @@ final class LockoutFilter {
     private List<Change.Op> deletedAccount(Change.Op op, Row saved) {
         String jid = op.key();
         restoredAccounts.add(jid);
-        Change.Op account = !SavedAccountRows.isAdmin(saved) || isLifted(Kind.ADMIN_ROLE, jid)
+        Change.Op account = !SavedAccountRows.isAdmin(saved) || isLifted(AccessKind.ADMIN_ROLE, jid)
                 ? op
                 : put(op, SavedAccountRows.withRole(saved, false));
         if (knowsDismissals && !DismissalStore.contains(now, saved)) {
-            returning.add(Kind.DELETED_USER, jid);
+            returning.add(AccessKind.DELETED_USER, jid);
         } else if (!isLifted(dismissal(), jid)) {
             dismissedAccounts.add(jid);
             return List.of(account, SavedAccountRows.write(jid, DISABLED));
@@ -158,8 +152,8 @@ final class LockoutFilter {
         return List.of(account);
     }
 
-    private Kind dismissal() {
-        return knowsDismissals ? Kind.DISABLED_USER : Kind.POSSIBLY_DISABLED_USER;
+    private AccessKind dismissal() {
+        return knowsDismissals ? AccessKind.DISABLED_USER : AccessKind.POSSIBLY_DISABLED_USER;
     }
 
     private List<Change.Op> account(Change.Op op, @Nullable Row current, Row saved) {
@@ -172,19 +166,19 @@ final class LockoutFilter {
             return deletedAccount(op, saved);
         }
         if (!SavedAccountRows.isReadable(current)) {
-            returning.add(Kind.PASSWORD, jid);
+            returning.add(AccessKind.PASSWORD, jid);
             return List.of(op);
         }
         Row keys = current;
         if (!SavedAccountRows.haveSamePassword(current, saved)) {
-            if (isLifted(Kind.PASSWORD, jid)) {
+            if (isLifted(AccessKind.PASSWORD, jid)) {
                 keys = saved;
                 loggedOut.add(jid);
             } else {
                 keptPasswords.add(jid);
             }
         }
-        boolean keepsRole = admin && (SavedAccountRows.isAdmin(current) || isLifted(Kind.ADMIN_ROLE, jid));
+        boolean keepsRole = admin && (SavedAccountRows.isAdmin(current) || isLifted(AccessKind.ADMIN_ROLE, jid));
         return unlessUnchanged(put(op, SavedAccountRows.withRole(keys, keepsRole)), current);
     }
 
@@ -192,7 +186,7 @@ final class LockoutFilter {
         String jid = op.key();
         if (restoredAccounts.contains(jid)) {
             if (saved.isBlocked(time)) {
-                returning.remove(Kind.DELETED_USER, jid);
+                returning.remove(AccessKind.DELETED_USER, jid);
                 returning.remove(dismissal(), jid);
             }
             if (!dismissedAccounts.contains(jid)) {
@@ -211,13 +205,13 @@ final class LockoutFilter {
             loggedOut.add(jid);
         }
         AccountStatus stricter = SavedAccountRows.stricter(current, saved);
-        if (stricter.equals(saved) || isLifted(Kind.DISABLED_USER, jid)) {
+        if (stricter.equals(saved) || isLifted(AccessKind.DISABLED_USER, jid)) {
             return List.of(op);
         }
         return stricter.equals(current) ? List.of() : List.of(SavedAccountRows.write(jid, stricter));
     }
 
-    private List<Change.Op> credential(Change.Op op, Kind kind, @Nullable Row current) {
+    private List<Change.Op> credential(Change.Op op, AccessKind kind, @Nullable Row current) {
         String name = op.key();
         boolean component = BackupTables.holdsNames(op.table());
         // A conversion between a call bridge and a gateway is no lockout, and neither is the removal of a need for
@@ -228,7 +222,7 @@ final class LockoutFilter {
             returning.add(kind, name);
             return List.of(op);
         }
-        if (isLifted(kind == Kind.OPERATOR && current != null ? Kind.OPERATOR_PASSWORD : kind, name)) {
+        if (isLifted(kind == AccessKind.OPERATOR && current != null ? AccessKind.OPERATOR_PASSWORD : kind, name)) {
             return List.of(op);
         }
         if (current != null || !component) {
@@ -240,17 +234,16 @@ final class LockoutFilter {
         return List.of(DeletedAccountTombstones.tombstone(name));
     }
 
-    private List<Change.Op> space(Change.Op op, @Nullable Row current, Row saved) {
+    private List<Change.Op> grants(BackupRule.Access rule, Change.Op op, @Nullable Row current, Row saved) {
+        rule.returning(current, saved).forEach(grant -> returning.add(grant.kind(), grant.name()));
         if (current == null) {
-            returning.add(Kind.DELETED_SPACE, SavedSpaceRows.joinId(saved));
             return List.of(op);
         }
-        SavedSpaceRows.returningAccess(current, saved)
-                .forEach(name -> returning.add(Kind.SPACE_ACCESS, name + " in " + SavedSpaceRows.joinId(saved)));
-        byte[] kept = SavedSpaceRows.withSecretsOf(current, saved);
-        return kept == null || isLifted(Kind.SPACE_LINK, SavedSpaceRows.joinId(saved))
+        BackupRule.Access.Lockout lockout = rule.lockout(current, saved);
+        return lockout == null
+                        || isLifted(lockout.grant().kind(), lockout.grant().name())
                 ? List.of(op)
-                : unlessUnchanged(put(op, kept), current);
+                : unlessUnchanged(put(op, lockout.valueWithout()), current);
     }
 
     private static Change.Op put(Change.Op op, byte[] value) {

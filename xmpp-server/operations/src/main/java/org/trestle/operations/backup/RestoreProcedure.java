@@ -47,6 +47,7 @@ final class RestoreProcedure {
     private final Membership membership;
     private final NodeSettingsAndKeyFiles own;
     private final BackupSections sections;
+    private final BackupRules rules;
     private final InstantSource clock;
     private final RestoreProgressStore progress;
     private final Supplier<List<String>> contacts;
@@ -63,6 +64,7 @@ final class RestoreProcedure {
         this.original = original;
         this.contacts = contacts;
         this.sections = snapshots.sections();
+        this.rules = snapshots.rules();
         this.clock = snapshots::now;
         this.cluster = cluster;
         this.membership = membership;
@@ -371,11 +373,11 @@ final class RestoreProcedure {
                 progress.reset();
                 record(file, Stage.TABLES);
                 sections.clear();
-                TableRestorer.restore(cluster.tables(), file);
+                TableRestorer.restore(rules, cluster.tables(), file);
                 record(file, Stage.STORED_DATA);
             }
             List<String> missing = sections.restore(file, owner -> !ended.contains(owner));
-            TableRestorer.restoreOrder(cluster.tables(), file, 0, sections::inArchiveOrder);
+            TableRestorer.restoreOrder(rules, cluster.tables(), file, 0, sections::inArchiveOrder);
             return missing;
         } catch (ConsoleException failure) {
             throw BackupFile.unfinished("restore", failure);
@@ -387,14 +389,14 @@ final class RestoreProcedure {
      * not pass to later accounts of the same names.
      */
     private Set<String> endedAccounts(BackupFile file) throws ConsoleException, IOException {
-        RollbackPreview changes = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        RollbackPreview changes = RollbackPreview.of(rules, cluster.tables().image(), file, false, account -> false);
         Set<String> ended = new HashSet<>(changes.restoredAccounts());
         ended.addAll(changes.replacedAccounts());
         return ended;
     }
 
     private void refuseLoss(BackupFile file) throws ConsoleException, IOException {
-        RollbackPreview tables = RollbackPreview.of(cluster.tables().image(), file, false, account -> false);
+        RollbackPreview tables = RollbackPreview.of(rules, cluster.tables().image(), file, false, account -> false);
         DataLoss stored = sections.dataOf(null);
         if (tables.losesData() || !stored.isEmpty()) {
             String loss = Stream.of(

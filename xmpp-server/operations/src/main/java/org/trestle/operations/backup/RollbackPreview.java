@@ -14,14 +14,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.SavedAccountRows;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.calls.space.SavedSpaceRows;
-import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Summarizes the changes that a rollback would make, so that the operator can confirm them. */
@@ -55,6 +54,7 @@ final class RollbackPreview {
     /** The groups are counted by their names, so a row of this table matters only if it changes. */
     private static final String GROUPS = "groups";
 
+    private final BackupRules rules;
     private final TablesSnapshot now;
     private final Map<String, Counts> counts = new LinkedHashMap<>();
 
@@ -73,7 +73,7 @@ final class RollbackPreview {
         kinds.put("operators", "operators");
         kinds.put("domains", "domains");
         kinds.put("of-account.rosters", "rosters");
-        kinds.put(RoomBackup.ROOMS, "persistent rooms");
+        kinds.put(BackupTables.ROOMS, "persistent rooms");
         kinds.put("group-names", "groups");
         kinds.put("of-account.groups", "group memberships");
         kinds.put("spaces", "spaces");
@@ -109,30 +109,33 @@ final class RollbackPreview {
     }
 
     /** Compares the tables with a backup. The parameters are those of {@link BackupDiff}. */
-    static RollbackPreview of(TablesSnapshot now, BackupFile file, boolean running, Predicate<String> guests)
+    static RollbackPreview of(
+            BackupRules rules, TablesSnapshot now, BackupFile file, boolean running, Predicate<String> guests)
             throws ConsoleException, IOException {
-        return of(now, file, running, guests, List::of);
+        return of(rules, now, file, running, guests, List::of);
     }
 
     /** Compares the tables with a backup, and counts the writes that {@code filter} returns for each difference. */
     static RollbackPreview of(
+            BackupRules rules,
             TablesSnapshot now,
             BackupFile file,
             boolean running,
             Predicate<String> guests,
             Function<Change.Op, List<Change.Op>> filter)
             throws ConsoleException, IOException {
-        RollbackPreview preview = new RollbackPreview(now);
+        RollbackPreview preview = new RollbackPreview(rules, now);
         Consumer<Change.Op> count = op -> filter.apply(op).forEach(preview::count);
         return file.read(backup -> {
-            BackupDiff differences = new BackupDiff(now, running, guests, count::accept);
+            BackupDiff differences = new BackupDiff(rules, now, running, guests, count::accept);
             differences.find(backup);
             differences.occupiedRooms().forEach(count);
             return preview;
         });
     }
 
-    RollbackPreview(TablesSnapshot now) {
+    RollbackPreview(BackupRules rules, TablesSnapshot now) {
+        this.rules = rules;
         this.now = now;
         KINDS.values().forEach(kind -> counts.put(kind, new Counts()));
         new TreeSet<>(DETAILS.values()).forEach(kind -> counts.put(kind, new Counts()));
@@ -147,11 +150,11 @@ final class RollbackPreview {
             return;
         }
         tally(op, now.get(op.table(), op.key()));
-        if (op.table().equals(BackupTables.ACCOUNTS) || op.table().equals(RoomBackup.ROOMS)) {
+        if (op.table().equals(BackupTables.ACCOUNTS) || op.table().equals(BackupTables.ROOMS)) {
             compareOwner(op);
         } else if (!KINDS.containsKey(op.table())
                 && BackupTables.owner(op.table(), op.key()).isEmpty()
-                && !RoomBackup.isRoomTable(op.table())) {
+                && !rules.isRoomTable(op.table())) {
             settings.add(op);
         }
     }
@@ -175,10 +178,9 @@ final class RollbackPreview {
         }
     }
 
-    private static String nameOf(Change.Op op, @Nullable Row current) {
-        return current != null && op.table().equals(SavedSpaceRows.TABLE)
-                ? SavedSpaceRows.displayName(current)
-                : op.key();
+    private String nameOf(Change.Op op, @Nullable Row current) {
+        BackupRule.Access rule = rules.accessOf(op.table());
+        return current != null && rule != null ? rule.displayName(current) : op.key();
     }
 
     /** Determines what a write to the row of an account or a room means for its stored data. */
@@ -187,8 +189,8 @@ final class RollbackPreview {
         Row saved = new Row(op.table(), op.key(), op.value(), 0);
         if (op.delete()) {
             removedOwners.add(op.key());
-        } else if (op.table().equals(RoomBackup.ROOMS)) {
-            if (current != null && !RoomBackup.isSameRoom(current, saved)) {
+        } else if (op.table().equals(BackupTables.ROOMS)) {
+            if (current != null && !rules.isSameRoom(current, saved)) {
                 replacedRooms.add(op.key());
             }
         } else if (current == null) {

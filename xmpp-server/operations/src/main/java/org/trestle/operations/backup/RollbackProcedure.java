@@ -12,15 +12,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.maintenance.RoomBackup;
-import org.trestle.feature.upload.UploadBackup;
-import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandFileResult;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -105,10 +103,20 @@ final class RollbackProcedure {
         TablesSnapshot now = cluster.tables().image();
         RollbackPreview preview = preview(now, file);
         LockoutFilter lockouts = new LockoutFilter(
-                now, contents, snapshots.now(), request.option(LockoutFilter.OPTION), preview.replacedAccounts());
+                snapshots.rules(),
+                now,
+                contents,
+                snapshots.now(),
+                request.option(LockoutFilter.OPTION),
+                preview.replacedAccounts());
         RetainedLimits limits = RetainedLimits.among(preview.settings(), snapshots.sections());
         RollbackPreview writes = RollbackPreview.of(
-                now, file, true, this::isGuest, op -> limits.covers(op) ? List.of() : lockouts.apply(op));
+                snapshots.rules(),
+                now,
+                file,
+                true,
+                this::isGuest,
+                op -> limits.covers(op) ? List.of() : lockouts.apply(op));
         preview.replacedAccounts().stream()
                 .filter(writes.unidentifiedAccounts()::contains)
                 .forEach(writes::replace);
@@ -202,7 +210,7 @@ final class RollbackProcedure {
     }
 
     private RollbackPreview preview(TablesSnapshot now, BackupFile file) throws ConsoleException, IOException {
-        RollbackPreview preview = RollbackPreview.of(now, file, true, this::isGuest);
+        RollbackPreview preview = RollbackPreview.of(snapshots.rules(), now, file, true, this::isGuest);
         if (!preview.unidentifiedAccounts().isEmpty()) {
             snapshots
                     .sections()
@@ -279,19 +287,17 @@ final class RollbackProcedure {
 
     /** The preview has named these files, which would otherwise outlast their account. */
     private void deleteUploads(String account) throws ConsoleException {
-        try (UploadStore uploads = new UploadStore(cluster.tables())) {
-            Await.done(
-                    uploads.delete(uploads.of(account)
-                            .filter(upload -> upload.usage().isOwned())
-                            .toList()),
-                    CLEANUP_TIMEOUT);
+        BackupRule.Uploads uploads = snapshots.rules().uploads();
+        if (uploads != null) {
+            uploads.deleteOwned(cluster.tables(), account, CLEANUP_TIMEOUT);
         }
     }
 
     private void rollBackTables(BackupFile file, @Nullable String restoredAccess, RetainedLimits limits)
             throws ConsoleException, IOException {
-        List<Row> rooms = cluster.tables().rows(RoomBackup.ROOMS);
+        List<Row> rooms = cluster.tables().rows(BackupTables.ROOMS);
         TableRestorer.rollBack(
+                snapshots.rules(),
                 cluster.tables(),
                 file,
                 this::isGuest,
@@ -301,7 +307,7 @@ final class RollbackProcedure {
                 limits);
         hasChanged = true;
         for (Row room : rooms) {
-            if (cluster.tables().get(RoomBackup.ROOMS, room.key()) == null) {
+            if (cluster.tables().get(BackupTables.ROOMS, room.key()) == null) {
                 snapshots.sections().deleteRoom(room.key());
             }
         }
@@ -319,9 +325,12 @@ final class RollbackProcedure {
         // An account that is deleted meanwhile loses its mark, so a new account of that name gets none of its data.
         Predicate<String> returning = owner -> pending.contains(owner) && progress.isPending(owner);
         List<String> missing = new ArrayList<>(snapshots.sections().restore(file, returning));
-        Set<String> uploaders = LinkedUploadRestorer.restoreRecords(cluster.tables(), file, returning);
-        if (!uploaders.isEmpty()) {
-            missing.addAll(snapshots.sections().restore(file, UploadBackup.NAME, uploaders::contains));
+        BackupRule.Uploads uploads = snapshots.rules().uploads();
+        if (uploads != null) {
+            Set<String> uploaders = LinkedUploadRestorer.restoreRecords(uploads, cluster.tables(), file, returning);
+            if (!uploaders.isEmpty()) {
+                missing.addAll(snapshots.sections().restore(file, uploads.section(), uploaders::contains));
+            }
         }
         progress.finishRollback(backup);
         return missing;

@@ -9,13 +9,14 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.trestle.admin.backup.BackupRule;
+import org.trestle.admin.backup.BackupRule.Order.ArchiveOrder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.feature.muc.maintenance.RoomBackup;
-import org.trestle.feature.offline.OfflineMessageBackup;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -25,20 +26,10 @@ import org.trestle.runtime.shell.ConsoleException;
  * one after another. This can be repeated. Its methods block.
  */
 final class RowOrderRestorer {
-    /** The tables whose versions a backup saves. Each key is an owner, a slash and a name. */
-    static final Set<String> TABLES = Set.of(OfflineMessageBackup.TABLE, RoomBackup.HISTORY);
-
     private static final int MAX_ROWS_IN_FLIGHT = 2_000;
     private static final int MAX_BYTES_IN_FLIGHT = 2 << 20;
 
-    /** Sorts the IDs of an account's archived messages. It returns none if it does not know them all. */
-    @FunctionalInterface
-    interface ArchiveOrder {
-        ArchiveOrder UNKNOWN = (account, ids) -> List.of();
-
-        List<String> of(String account, List<String> ids) throws ConsoleException;
-    }
-
+    private final Map<String, BackupRule.Order> orders;
     private final Tables tables;
     private final long earlierIndex;
     private final ArchiveOrder archives;
@@ -47,24 +38,25 @@ final class RowOrderRestorer {
     private final List<Iterator<Row>> pending = new ArrayList<>();
 
     /** @param earlierIndex a log index before the restore. The rows of an owner who has an older one stay as they are. */
-    RowOrderRestorer(Tables tables, long earlierIndex, ArchiveOrder archives) {
+    RowOrderRestorer(BackupRules rules, Tables tables, long earlierIndex, ArchiveOrder archives) {
+        this.orders = rules.orders();
         this.tables = tables;
         this.earlierIndex = earlierIndex;
         this.archives = archives;
     }
 
     void restore(BackupReader backup) throws ConsoleException, IOException {
-        Set<String> left = new HashSet<>(TABLES);
+        Set<String> left = new HashSet<>(orders.keySet());
         left.removeIf(table -> tables.size(table) == 0);
         while (!left.isEmpty() && !backup.table().isEmpty()) {
-            boolean ordered = left.remove(backup.table());
+            BackupRule.Order rule = left.remove(backup.table()) ? orders.get(backup.table()) : null;
             List<Row> ofOwner = new ArrayList<>();
             for (Row row = backup.next(); row != null; row = backup.next()) {
                 if (!ofOwner.isEmpty() && !owner(row).equals(owner(ofOwner.getFirst()))) {
                     compare(ofOwner, backup.hasRowOrder());
                     ofOwner.clear();
                 }
-                if (ordered && !RoomBackup.isTransient(row)) {
+                if (rule != null && rule.isOrdered(row)) {
                     ofOwner.add(row);
                 }
             }
@@ -85,10 +77,10 @@ final class RowOrderRestorer {
         }
         String owner = owner(saved.getFirst());
         String table = saved.getFirst().table();
-        boolean isHistory = table.equals(RoomBackup.HISTORY);
-        Comparator<Row> order = isHistory ? RoomBackup.HISTORY_ORDER : Comparator.comparingLong(Row::version);
+        BackupRule.Order rule = Objects.requireNonNull(orders.get(table));
+        Comparator<Row> order = rule.order();
         List<Row> current = tables.rows(table, owner + "/").stream()
-                .filter(row -> !RoomBackup.isTransient(row))
+                .filter(rule::isOrdered)
                 .sorted(order)
                 .toList();
         if (current.size() < 2 || current.getFirst().version() <= earlierIndex) {
@@ -97,14 +89,10 @@ final class RowOrderRestorer {
         Map<String, Row> byKey = new HashMap<>();
         current.forEach(row -> byKey.put(row.key(), row));
         List<Row> wanted = new ArrayList<>();
-        for (Row row : hasVersions || isHistory
-                ? saved.stream().sorted(order).toList()
-                : OfflineMessageBackup.inProbableOrder(
-                        saved, archives.of(owner, OfflineMessageBackup.archiveIds(saved)))) {
+        for (Row row :
+                hasVersions ? saved.stream().sorted(order).toList() : rule.inProbableOrder(owner, saved, archives)) {
             Row restored = byKey.get(row.key());
-            if (restored != null
-                    && Arrays.equals(
-                            restored.value(), isHistory ? RoomBackup.withoutSession(row.value()) : row.value())) {
+            if (restored != null && Arrays.equals(restored.value(), rule.restoredValue(row))) {
                 wanted.add(restored);
             }
         }

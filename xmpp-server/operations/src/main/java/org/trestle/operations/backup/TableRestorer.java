@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule.Order.ArchiveOrder;
 import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.SavedAccountRows;
@@ -14,7 +15,6 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -26,6 +26,7 @@ final class TableRestorer {
      */
     private static final int MAX_PASSES = 3;
 
+    private final BackupRules rules;
     private final Tables tables;
     private final BackupFile file;
     private final Predicate<String> guests;
@@ -40,6 +41,7 @@ final class TableRestorer {
     private final RetainedLimits limits;
 
     private TableRestorer(
+            BackupRules rules,
             Tables tables,
             BackupFile file,
             Predicate<String> guests,
@@ -47,6 +49,7 @@ final class TableRestorer {
             @Nullable Instant rollbackTime,
             @Nullable String restoredAccess,
             RetainedLimits limits) {
+        this.rules = rules;
         this.limits = limits;
         this.restoredAccess = restoredAccess;
         this.tables = tables;
@@ -57,8 +60,8 @@ final class TableRestorer {
     }
 
     /** Replaces the tables of a new node. */
-    static void restore(Tables tables, BackupFile file) throws ConsoleException, IOException {
-        new TableRestorer(tables, file, account -> false, () -> {}, null, null, RetainedLimits.NONE).apply();
+    static void restore(BackupRules rules, Tables tables, BackupFile file) throws ConsoleException, IOException {
+        new TableRestorer(rules, tables, file, account -> false, () -> {}, null, null, RetainedLimits.NONE).apply();
     }
 
     /**
@@ -66,6 +69,7 @@ final class TableRestorer {
      * data as pending in the {@link RestoreProgressStore}.
      */
     static void rollBack(
+            BackupRules rules,
             Tables tables,
             BackupFile file,
             Predicate<String> guests,
@@ -74,7 +78,7 @@ final class TableRestorer {
             @Nullable String restoredAccess,
             RetainedLimits limits)
             throws ConsoleException, IOException {
-        new TableRestorer(tables, file, guests, precondition, now, restoredAccess, limits).apply();
+        new TableRestorer(rules, tables, file, guests, precondition, now, restoredAccess, limits).apply();
     }
 
     /** Other writers may change the tables meanwhile, so the comparison is repeated until no differences remain. */
@@ -87,8 +91,8 @@ final class TableRestorer {
             ChunkedTableChange change = new ChunkedTableChange(tables, running, precondition);
             LockoutFilter lockouts = rollbackTime == null
                     ? null
-                    : new LockoutFilter(now, file.summary().contents(), rollbackTime, restoredAccess, Set.of());
-            BackupDiff differences = new BackupDiff(now, running, guests, difference -> {
+                    : new LockoutFilter(rules, now, file.summary().contents(), rollbackTime, restoredAccess, Set.of());
+            BackupDiff differences = new BackupDiff(rules, now, running, guests, difference -> {
                 if (limits.covers(difference)) {
                     return;
                 }
@@ -118,7 +122,7 @@ final class TableRestorer {
             differences.restoreOccupiedRooms(tables);
         }
         if (running) {
-            restoreOrder(tables, file, earlierIndex, RowOrderRestorer.ArchiveOrder.UNKNOWN);
+            restoreOrder(rules, tables, file, earlierIndex, ArchiveOrder.UNKNOWN);
         }
         if (!tracksDeletions) {
             // Make the one-time cleanup of references to deleted accounts run again, by deleting the marker that
@@ -133,10 +137,11 @@ final class TableRestorer {
     }
 
     /** Restores the order of the rows that were written after {@code earlierIndex}. A restore does this after the archives. */
-    static void restoreOrder(Tables tables, BackupFile file, long earlierIndex, RowOrderRestorer.ArchiveOrder archives)
+    static void restoreOrder(
+            BackupRules rules, Tables tables, BackupFile file, long earlierIndex, ArchiveOrder archives)
             throws ConsoleException, IOException {
         file.read(backup -> {
-            new RowOrderRestorer(tables, earlierIndex, archives).restore(backup);
+            new RowOrderRestorer(rules, tables, earlierIndex, archives).restore(backup);
             return true;
         });
     }
@@ -158,14 +163,14 @@ final class TableRestorer {
 
     /** Updates the mark of pending data if the write removes or brings back an account or a room. */
     private void track(TablesSnapshot now, Change.Op op, ChunkedTableChange change) throws ConsoleException {
-        boolean isRoom = op.table().equals(RoomBackup.ROOMS);
+        boolean isRoom = op.table().equals(BackupTables.ROOMS);
         if (rollbackTime == null || !(isRoom || op.table().equals(BackupTables.ACCOUNTS))) {
             return;
         }
         Row current = now.get(op.table(), op.key());
         if (!op.delete()
                 && current != null
-                && (!isRoom || RoomBackup.isSameRoom(current, new Row(op.table(), op.key(), op.value(), 0)))) {
+                && (!isRoom || rules.isSameRoom(current, new Row(op.table(), op.key(), op.value(), 0)))) {
             return;
         }
         Change.Op mark = !op.delete() && file.summary().owners().contains(op.key())

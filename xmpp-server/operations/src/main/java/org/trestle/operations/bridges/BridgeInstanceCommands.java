@@ -2,7 +2,6 @@ package org.trestle.operations.bridges;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.HostedCalls;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.CallBridges;
@@ -33,7 +33,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.diagnostics.journal.BridgeJournal;
 import org.trestle.operations.diagnostics.journal.Journal;
@@ -78,18 +77,18 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     private final ClusterWideSettingsStore settings;
     private final Pools pools;
     private final ConnectorLeases leases;
-    private final LiveCallStore spaceCalls;
+    private final HostedCalls spaceCalls;
     private final Timers timers;
     private final Journal journal;
 
     public BridgeInstanceCommands(
-            Cluster cluster, CallBridges callBridges, Timers timers, SecureRandom random, Journal journal) {
+            Cluster cluster, CallBridges callBridges, Timers timers, HostedCalls spaceCalls, Journal journal) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.pools = Pools.of(cluster, callBridges, timers);
         this.leases = pools.leases();
-        this.spaceCalls = new LiveCallStore(cluster, timers::now, random);
+        this.spaceCalls = spaceCalls;
         this.timers = timers;
         this.journal = journal;
     }

@@ -1,6 +1,5 @@
 package org.trestle.operations.bridges;
 
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.trestle.admin.capability.HostedCalls;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.auth.callbridge.CallBridge;
@@ -20,7 +20,6 @@ import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.ReadSet;
-import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.drain.DrainCommands;
 import org.trestle.protocol.jid.Jid;
@@ -49,14 +48,14 @@ public final class BridgePoolCommands {
     private final CallBridges callBridges;
     private final ClusterWideSettingsStore settings;
     private final Pools pools;
-    private final LiveCallStore spaceCalls;
+    private final HostedCalls spaceCalls;
 
-    public BridgePoolCommands(Cluster cluster, CallBridges callBridges, Timers timers, SecureRandom random) {
+    public BridgePoolCommands(Cluster cluster, CallBridges callBridges, Timers timers, HostedCalls spaceCalls) {
         this.cluster = cluster;
         this.callBridges = callBridges;
         this.settings = new ClusterWideSettingsStore(cluster.tables());
         this.pools = Pools.of(cluster, callBridges, timers);
-        this.spaceCalls = new LiveCallStore(cluster, timers::now, random);
+        this.spaceCalls = spaceCalls;
     }
 
     public static List<CommandDefinition<BridgePoolCommands, ?>> definitions() {

@@ -5,6 +5,7 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
 import java.util.List;
 import org.trestle.admin.capability.Capability;
+import org.trestle.admin.capability.HostedCalls;
 import org.trestle.feature.domains.SecretRotationCommands;
 import org.trestle.operations.diagnostics.alarms.BridgeAlarms;
 import org.trestle.operations.diagnostics.journal.Journal;
@@ -28,10 +29,18 @@ public final class CallBridgeCapability {
             .commands(
                     BridgeInstanceCommands::definitions,
                     (node, journal) -> new BridgeInstanceCommands(
-                            node.cluster(), node.callBridges(), node.timers(), node.random(), journal))
+                            node.cluster(),
+                            node.callBridges(),
+                            node.timers(),
+                            HostedCalls.of(node.hooks().parts()),
+                            journal))
             .commands(
                     BridgePoolCommands::definitions,
-                    node -> new BridgePoolCommands(node.cluster(), node.callBridges(), node.timers(), node.random()))
+                    node -> new BridgePoolCommands(
+                            node.cluster(),
+                            node.callBridges(),
+                            node.timers(),
+                            HostedCalls.of(node.hooks().parts())))
             .install(node -> node.hooks().add(new UnfinishedRotationCheck(node)))
             .helpAfter("xmpp multi_domain")
             .settings(() -> List.of(XmppSections.callBridges()))

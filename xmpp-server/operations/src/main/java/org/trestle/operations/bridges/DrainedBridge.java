@@ -4,11 +4,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.trestle.admin.capability.HostedCalls;
 import org.trestle.auth.callbridge.BridgeDrains;
 import org.trestle.auth.callbridge.BridgeDrains.Drain;
 import org.trestle.cluster.api.ReadSet;
-import org.trestle.feature.calls.live.LiveCall;
-import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.xmpp.handover.CallParticipants;
 import org.trestle.xmpp.placement.CallIdStore;
@@ -21,7 +20,7 @@ import org.trestle.xmpp.placement.Pools;
  * @param addresses those of the bridge in all served domains
  * @param others the addresses of all other call bridges
  */
-record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<String> addresses, List<String> others)
+record DrainedBridge(Pools pools, HostedCalls spaceCalls, String bridge, List<String> addresses, List<String> others)
         implements DrainTarget {
     @Override
     public String instance() {
@@ -39,7 +38,7 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
     }
 
     private boolean hostsSpaces(String address) {
-        return ReadSet.untracked(() -> spaceCalls.hosts().available(address) != null);
+        return ReadSet.untracked(() -> spaceCalls.isHost().test(address));
     }
 
     private boolean isPackaged() {
@@ -47,8 +46,8 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
                 || !ownSpaceCalls().isEmpty();
     }
 
-    private List<LiveCall> ownSpaceCalls() {
-        return ReadSet.untracked(spaceCalls::list).stream()
+    private List<HostedCalls.Call> ownSpaceCalls() {
+        return ReadSet.untracked(spaceCalls.calls()::get).stream()
                 .filter(each -> addresses.contains(each.bridge()))
                 .toList();
     }
@@ -90,10 +89,7 @@ record DrainedBridge(Pools pools, LiveCallStore spaceCalls, String bridge, List<
     private Map<Jid, Integer> participantsByCall() {
         Map<Jid, Integer> calls = new HashMap<>();
         if (isPackaged()) {
-            ownSpaceCalls()
-                    .forEach(each -> calls.put(
-                            Jid.of(each.id() + '@' + each.bridge()),
-                            each.members().size()));
+            ownSpaceCalls().forEach(each -> calls.put(Jid.of(each.id() + '@' + each.bridge()), each.participants()));
             return calls;
         }
         new CallIdStore(pools.cluster().tables())

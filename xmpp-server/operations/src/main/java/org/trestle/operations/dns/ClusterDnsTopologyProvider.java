@@ -13,13 +13,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.capability.Capability.ServerDomains;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.address.IdnConverter;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.operations.dns.ExpectedRecords.Floating;
@@ -35,6 +35,7 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class ClusterDnsTopologyProvider {
     private final Cluster cluster;
     private final ClusterWideSettingsStore settings;
+    private final ServerDomains serverDomains;
     private final NodeConfig.Listen listen;
     private final Supplier<List<KnownRelay>> relays;
     private final BooleanSupplier isProxied;
@@ -47,12 +48,14 @@ public final class ClusterDnsTopologyProvider {
     public ClusterDnsTopologyProvider(
             Cluster cluster,
             ClusterWideSettingsStore settings,
+            ServerDomains serverDomains,
             NodeConfig.Listen listen,
             Supplier<List<KnownRelay>> relays,
             BooleanSupplier isProxied,
             Supplier<CompletionStage<FloatingAddresses>> floatingAddresses) {
         this.cluster = cluster;
         this.settings = settings;
+        this.serverDomains = serverDomains;
         this.listen = listen;
         this.relays = relays;
         this.isProxied = isProxied;
@@ -99,7 +102,7 @@ public final class ClusterDnsTopologyProvider {
         }
         List<String> federated = listen.server() == 0
                 ? List.of()
-                : FederatedDomains.of(cluster.tables(), settings.domainNames(), settings.reservedDomains()).stream()
+                : serverDomains.of(cluster.tables(), settings.domainNames(), settings.reservedDomains()).stream()
                         .map(ClusterDnsTopologyProvider::ascii)
                         .toList();
         return new ClusterTopology(

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.ResolverAddress;
-import org.trestle.feature.federation.admin.RemoteXmppServerResolver;
+import org.trestle.admin.dns.SrvTargets;
 import org.trestle.operations.dns.ExpectedRecords.SrvService;
 import org.trestle.operations.dns.ExpectedRecords.ZoneRecord;
 import org.trestle.operations.dns.LinkHostResolver.LinkHost;
@@ -242,8 +242,7 @@ final class DnsLinter {
         String peers = wanted.purpose() == null ? "other servers" : "clients";
         boolean isFound = wanted.purpose() != HealthCheckCategory.BRIDGES
                 && wanted.ports()
-                        .contains(
-                                wanted.purpose() == null ? RemoteXmppServerResolver.DEFAULT_PORT : DEFAULT_CLIENT_PORT)
+                        .contains(wanted.purpose() == null ? SrvTargets.DEFAULT_SERVER_PORT : DEFAULT_CLIENT_PORT)
                 && nodes.values().stream().anyMatch(node -> !Collections.disjoint(node, itself));
         boolean isDirect = !isFound && hasOtherRecord(wanted);
         add(

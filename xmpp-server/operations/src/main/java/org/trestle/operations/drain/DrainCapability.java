@@ -3,8 +3,6 @@ package org.trestle.operations.drain;
 import java.util.function.BooleanSupplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
-import org.trestle.feature.calls.admin.CallsCapability;
-import org.trestle.feature.edge.admin.EdgeAdminOperations;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 
 /** Declares the drains of nodes and of sites, and the restart slot. */
@@ -32,8 +30,7 @@ public final class DrainCapability {
             NodeDrain drain,
             RestartMonitor restarts,
             RestartSlotCommands.StartCheck startCheck,
-            BooleanSupplier isStoreComplete,
-            EdgeAdminOperations edges) {}
+            BooleanSupplier isStoreComplete) {}
 
     private static RestartSlotCommands restartSlot(NodeContext node, Parts parts) {
         return new RestartSlotCommands(
@@ -50,13 +47,7 @@ public final class DrainCapability {
     }
 
     private static SiteDrain siteDrain(NodeContext node, Parts parts) {
-        return new SiteDrain(new SiteDrain.Dependencies(
-                node.cluster(),
-                parts.drain(),
-                node.hooks(),
-                parts.edges(),
-                CallsCapability.stores(node).calls(),
-                node.timers(),
-                node.metrics()));
+        return new SiteDrain(
+                new SiteDrain.Dependencies(node.cluster(), parts.drain(), node.hooks(), node.timers(), node.metrics()));
     }
 }

@@ -14,10 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.stream.Collectors;
 import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeHooks;
-import org.trestle.admin.capability.SiteService;
+import org.trestle.admin.capability.SiteDrainStep;
 import org.trestle.base.budget.BackgroundTaskHealth;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.ErrorCategory;
@@ -28,11 +27,6 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ReadSet;
-import org.trestle.edge.protocol.EdgeStatusReport;
-import org.trestle.feature.calls.live.AvailableCallBridge;
-import org.trestle.feature.calls.live.LiveCallStore;
-import org.trestle.feature.edge.admin.EdgeAdminOperations;
-import org.trestle.feature.edge.admin.EdgeStatusSnapshot;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
@@ -60,16 +54,10 @@ public final class SiteDrain implements AutoCloseable {
     /**
      * The parts of a site.
      *
-     * @param hooks lists the edges, the call bridges and the files
+     * @param hooks lists the edges, the call bridges and the files, and has the capabilities' steps
      */
     public record Dependencies(
-            Cluster cluster,
-            NodeDrain node,
-            NodeHooks hooks,
-            EdgeAdminOperations edges,
-            LiveCallStore calls,
-            Timers timers,
-            MeterRegistry metrics) {}
+            Cluster cluster, NodeDrain node, NodeHooks hooks, Timers timers, MeterRegistry metrics) {}
 
     public SiteDrain(Dependencies uses) {
         this.uses = uses;
@@ -220,14 +208,13 @@ public final class SiteDrain implements AutoCloseable {
         }
         long allocations = nodes.stream().mapToLong(SiteMemberLoad::allocations).sum();
         int edgeClients = 0;
-        for (EdgeStatusSnapshot edge : edgesOf(site)) {
-            EdgeStatusReport report = edge.report();
-            edgeClients += edge.clients();
-            allocations += report == null ? 0 : report.relay().totalAllocations();
-            if (edge.state() != EdgeStatusSnapshot.State.DOWN
-                    && (report == null || !edge.edge().draining())) {
-                pending.add(edge.edge().name());
-            }
+        int calls = 0;
+        for (SiteDrainStep step : uses.hooks().siteDrainSteps()) {
+            SiteDrainStep.Remaining remaining = step.remainingIn(site);
+            edgeClients += remaining.edgeClients();
+            calls += remaining.calls();
+            allocations += remaining.allocations();
+            pending.addAll(remaining.pending());
         }
         NodeId leader = cluster.status().leader();
         return new SiteDrainReport(
@@ -237,31 +224,10 @@ public final class SiteDrain implements AutoCloseable {
                 nodes.stream().mapToInt(SiteMemberLoad::sessions).sum(),
                 nodes.stream().mapToInt(SiteMemberLoad::components).sum(),
                 edgeClients,
-                countCalls(site),
+                calls,
                 allocations,
                 pending,
                 unmoved);
-    }
-
-    private List<EdgeStatusSnapshot> edgesOf(String site) throws ConsoleException {
-        boolean any = uses.hooks().siteServices().stream()
-                .anyMatch(service -> service.kind() == SiteService.Kind.EDGE
-                        && service.site().equals(site));
-        return any
-                ? uses.edges().survey().edges().stream()
-                        .filter(edge -> edge.link().site().equals(site))
-                        .toList()
-                : List.of();
-    }
-
-    private int countCalls(String site) {
-        Set<String> bridges = uses.calls().hosts().available().stream()
-                .filter(bridge -> bridge.site().equals(site))
-                .map(AvailableCallBridge::domain)
-                .collect(Collectors.toSet());
-        return (int) uses.calls().list().stream()
-                .filter(call -> bridges.contains(call.bridge()))
-                .count();
     }
 
     /** Waits for the interval between progress checks. */

@@ -12,13 +12,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.backup.ArchivePager;
+import org.trestle.admin.backup.DependentData;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.StateOnDisk;
-import org.trestle.feature.calls.history.CallHistoryStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
 import org.trestle.runtime.console.DataLoss;
@@ -54,8 +54,10 @@ public final class StoreBackup implements BackupSection {
 
     private final Cluster cluster;
     private final ReplicatedStore store;
+    private final List<DependentData> dependents;
 
-    public StoreBackup(Cluster cluster, ReplicatedStore store) {
+    public StoreBackup(Cluster cluster, ReplicatedStore store, List<DependentData> dependents) {
+        this.dependents = dependents;
         this.cluster = cluster;
         this.store = store;
     }
@@ -298,8 +300,11 @@ public final class StoreBackup implements BackupSection {
 
     @Override
     public DataLoss lossFromSetting(Change.Op write) throws ConsoleException {
-        if (await(CallHistoryStore.endangersRecords(write, cluster.tables(), store))) {
-            return DataLoss.of("records of calls sooner (\"call history status\")");
+        for (DependentData data : dependents) {
+            DataLoss loss = await(data.lossFromSetting(write, cluster.tables(), store));
+            if (!loss.isEmpty()) {
+                return loss;
+            }
         }
         StoreLimits saved = StoreLimits.after(write);
         DataLoss loss = saved == null ? DataLoss.NONE : StoreCommands.lossUnder(store, saved);

@@ -6,14 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.trestle.admin.alarm.Alarm;
+import org.trestle.admin.backup.DependentData;
 import org.trestle.admin.capability.SettingType;
 import org.trestle.admin.capability.SettingsSection;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.base.text.Plurals;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.muc.store.BatchedRoomDeleter;
-import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ByteSizeFormat;
@@ -53,9 +52,12 @@ public final class StoreCommands implements Subsystem {
 
     private final Cluster cluster;
     private final ReplicatedStore store;
+    private final List<DependentData> dependents;
     private final StoreRepairCommands repair;
 
-    public StoreCommands(Cluster cluster, ReplicatedStore store, UploadVerifier uploads) {
+    public StoreCommands(
+            Cluster cluster, ReplicatedStore store, UploadVerifier uploads, List<DependentData> dependents) {
+        this.dependents = dependents;
         this.cluster = cluster;
         this.store = store;
         repair = new StoreRepairCommands(cluster, store, uploads);
@@ -167,12 +169,13 @@ public final class StoreCommands implements Subsystem {
                 && (old.retentionDays() == 0 || limits.retentionDays() < old.retentionDays());
         boolean losesMessages = shorter || limits.archiveBytes() < old.archiveBytes();
         if (losesMessages || limits.fileRetentionDays() != old.fileRetentionDays()) {
-            UploadSettingsStore files = new UploadSettingsStore(cluster.tables());
-            DataLossGuard.check(
-                    cluster,
-                    request,
-                    () -> (losesMessages ? lossUnder(store, limits) : DataLoss.NONE)
-                            .and(files.lossUnder(files.policyUnder(limits), Instant.ofEpochMilli(store.now()))));
+            DataLossGuard.check(cluster, request, () -> {
+                DataLoss loss = losesMessages ? lossUnder(store, limits) : DataLoss.NONE;
+                for (DependentData data : dependents) {
+                    loss = loss.and(data.lossUnder(cluster.tables(), limits, Instant.ofEpochMilli(store.now())));
+                }
+                return loss;
+            });
         }
         Await.appliedEverywhere(cluster, limits.save(cluster.tables()));
         return limits;
@@ -245,8 +248,10 @@ public final class StoreCommands implements Subsystem {
         DataLoss loss = DataLossGuard.confirm(
                 request, DataLoss.of(messages, "archived message of " + owner, "archived messages of " + owner));
         // The history goes first, because a repeated command stops at an empty archive.
-        for (Change history : BatchedRoomDeleter.history(cluster.tables(), owner)) {
-            Await.done(cluster.tables().commit(history), Await.CHANGE_TIMEOUT);
+        for (DependentData data : dependents) {
+            for (Change history : data.eraseWithArchives(cluster.tables(), owner)) {
+                Await.done(cluster.tables().commit(history), Await.CHANGE_TIMEOUT);
+            }
         }
         Await.appliedEverywhere(cluster, write.commit());
         return Confirmation.of("deleted " + loss.describe() + kept);

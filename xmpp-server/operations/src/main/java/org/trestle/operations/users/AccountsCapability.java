@@ -6,7 +6,6 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import java.util.List;
 import org.trestle.admin.capability.Capability;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.feature.devices.UserAccessCommands;
 import org.trestle.operations.xmpp.AccountSections;
 import org.trestle.operations.xmpp.AdminCommands;
 import org.trestle.operations.xmpp.UserCommands;
@@ -18,8 +17,12 @@ public final class AccountsCapability {
                     DataLossGuard.OwnerEstimator.class)
             .commands(
                     UserCommands::definitions,
-                    (node, storedData) ->
-                            new UserCommands(node.cluster(), node.accounts(), node.settings(), storedData))
+                    (node, storedData) -> new UserCommands(
+                            node.cluster(),
+                            node.accounts(),
+                            node.settings(),
+                            storedData,
+                            Capability.dependentDataOf(node.capabilities())))
             .commands(UserSearchCommands::definitions, node -> new UserSearchCommands(node.cluster(), node.accounts()))
             .commands(UserAccessCommands::definitions, node -> new UserAccessCommands(node.cluster(), node.accounts()))
             .commands(UserGrantCommands::definitions, node -> new UserGrantCommands(node, node.capabilities()))

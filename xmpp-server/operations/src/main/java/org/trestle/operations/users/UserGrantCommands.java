@@ -15,13 +15,13 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.text.TerminalEscaper;
-import org.trestle.feature.devices.UserDeviceCommands;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
+import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that show and end everything through which a user has access. They ask each {@link AccessSource}. */
@@ -134,7 +134,7 @@ public final class UserGrantCommands {
     }
 
     private String account(ConsoleRequest request) throws ConsoleException {
-        String jid = UserDeviceCommands.bareJid(request);
+        String jid = UserNameArguments.bareJid(request);
         if (!node.accounts().exists(jid)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "there is no account " + jid + "; \"xmpp user list\" shows the accounts");

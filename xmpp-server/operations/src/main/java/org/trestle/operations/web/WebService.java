@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.web.api.AdminApi;
 import org.trestle.admin.web.api.CommandRoute;
 import org.trestle.admin.web.api.OpenApiRoute;
 import org.trestle.admin.web.api.WebCommandExecutor;
@@ -28,8 +29,6 @@ import org.trestle.admin.web.pages.PageFiles;
 import org.trestle.admin.web.pages.PageRoute;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
-import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.hostmeta.HostMetaRoute;
 import org.trestle.feature.reachability.admin.ProbeReportRoute;
 import org.trestle.feature.turn.ClusterRelayRegistry;
@@ -80,7 +79,7 @@ public final class WebService {
      * The dependencies of the server.
      *
      * @param commands the console commands
-     * @param apiV1 the dependencies of the {@code /api/v1} API
+     * @param otherApis the APIs for operators beside that of the commands
      * @param evidence accepts the reports of checks from outside
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
@@ -102,7 +101,7 @@ public final class WebService {
             XmppConfig.Limits limits,
             AdminAuthenticator administrators,
             List<ConsoleCommand<?>> commands,
-            ApiV1Route.Parts apiV1,
+            List<AdminApi> otherApis,
             ClusterRelayRegistry relays,
             ProbeReportRoute evidence,
 
@@ -154,9 +153,14 @@ public final class WebService {
         all.addAll(guestRoutes(dependencies));
         all.addAll(List.of(
                 new LoginRoute(dependencies.administrators()),
-                new OpenApiRoute(dependencies.commands(), ApiV1OpenApiWriter::writePaths),
-                new CommandRoute(dependencies.commands(), dependencies.administrators(), commandExecutor),
-                new ApiV1Route(dependencies.apiV1(), dependencies.administrators(), commandExecutor),
+                new OpenApiRoute(dependencies.commands(), json -> {
+                    for (AdminApi api : dependencies.otherApis()) {
+                        api.openApiPaths().write(json);
+                    }
+                }),
+                new CommandRoute(dependencies.commands(), dependencies.administrators(), commandExecutor)));
+        dependencies.otherApis().forEach(api -> all.add(api.route().apply(commandExecutor)));
+        all.addAll(List.of(
                 new RelayCheckRoute(
                         dependencies.relays(),
                         dependencies.administrators(),

@@ -2,9 +2,11 @@ package org.trestle.operations.xmpp;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.admin.backup.DependentData;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.AccountException;
@@ -15,7 +17,6 @@ import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.upload.catalog.UploadStore;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
@@ -39,9 +40,15 @@ public final class UserCommands {
     private final Accounts accounts;
     private final ClusterWideSettingsStore settings;
     private final DataLossGuard.OwnerEstimator store;
+    private final List<DependentData> dependents;
 
     public UserCommands(
-            Cluster cluster, Accounts accounts, ClusterWideSettingsStore settings, DataLossGuard.OwnerEstimator store) {
+            Cluster cluster,
+            Accounts accounts,
+            ClusterWideSettingsStore settings,
+            DataLossGuard.OwnerEstimator store,
+            List<DependentData> dependents) {
+        this.dependents = dependents;
         this.store = store;
         this.cluster = cluster;
         this.accounts = accounts;
@@ -140,7 +147,7 @@ public final class UserCommands {
         String kept = "";
         try {
             String jid = CredentialNormalizer.bareJid(request.argument(0));
-            kept = describeKeptFiles(jid);
+            kept = describeKeptData(jid);
             loss = store.storedDataOf(jid);
         } catch (ConsoleException | IllegalArgumentException unknown) {
             // The deletion reports an invalid JID, and must also work while the store cannot be read.
@@ -151,14 +158,11 @@ public final class UserCommands {
                 + (loss.isEmpty() ? "" : ", with " + loss.describe()) + kept);
     }
 
-    private String describeKeptFiles(String jid) {
-        DataLoss files = UploadStore.lossOf(cluster.tables().rows(UploadStore.TABLE, jid + "/").stream()
-                .flatMap(row -> Stream.ofNullable(UploadStore.decode(row))));
-        return files.isEmpty()
-                ? ""
-                : ". Of " + files.describe()
-                        + ", those stay that the messages of others may link, including encrypted ones; \"xmpp upload del "
-                        + jid + "\" deletes them all";
+    private String describeKeptData(String jid) {
+        return dependents.stream()
+                .flatMap(data -> Stream.ofNullable(data.keptAfterDeletion(cluster.tables(), jid)))
+                .map(sentence -> ". " + sentence)
+                .collect(Collectors.joining());
     }
 
     private UserImportResult importAll(ConsoleRequest request, boolean passwords) throws ConsoleException, IOException {

@@ -17,9 +17,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.error.ErrorCategory;
-import org.trestle.feature.federation.Federation;
-import org.trestle.feature.muc.MucFeature;
-import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.operations.xmpp.XmppAdminOperations.ServiceStatus;
@@ -39,6 +36,8 @@ import org.trestle.server.RecipientBacklog;
 import org.trestle.server.RedirectTargets;
 import org.trestle.server.XmppServer;
 import org.trestle.xmpp.component.ConnectorNote;
+import org.trestle.xmpp.endpoint.FederationService;
+import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 
 /**
@@ -220,15 +219,15 @@ public final class XmppService {
     }
 
     /** Returns the server-to-server service, or null if XMPP is not running. */
-    public @Nullable Federation federation() {
+    public @Nullable FederationService federation() {
         XmppServer running = server;
-        return running == null ? null : (Federation) running.federation();
+        return running == null ? null : running.federation();
     }
 
-    /** Returns the operator's access to the rooms, or null if XMPP is not running. */
-    public @Nullable RoomOperatorActions rooms() {
+    /** Returns an installed feature, or null if XMPP is not running. */
+    public <F extends Feature> @Nullable F feature(Class<F> type) {
         XmppServer running = server;
-        return running == null ? null : running.feature(MucFeature.class).operatorActions();
+        return running == null ? null : running.feature(type);
     }
 
     /** Returns the connections on this node. */

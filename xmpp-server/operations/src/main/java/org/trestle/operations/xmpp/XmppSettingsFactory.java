@@ -12,7 +12,6 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.feature.federation.FederationSettings;
 import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.SniKeyManager;
 import org.trestle.net.TlsTicketKeys;
@@ -24,6 +23,7 @@ import org.trestle.runtime.ports.ListenAddresses;
 import org.trestle.runtime.shell.BuildInfo;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.server.XmppSettings;
+import org.trestle.xmpp.endpoint.FederationService;
 import org.trestle.xmpp.feature.ExtDiscoServiceProvider;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionCapacity;
@@ -47,7 +47,8 @@ public final class XmppSettingsFactory {
     private final boolean acceptsClientCertificates;
     private final PortTlsContextSupplier clients;
     private final PortTlsContextSupplier components;
-    private volatile Function<ListenAddresses, @Nullable FederationSettings> federation = listening -> null;
+    private volatile Function<ListenAddresses, ? extends FederationService.@Nullable Factory> federation =
+            listening -> null;
 
     /**
      * Creates the TLS contexts. The keys may be replaced later, because each handshake looks them up.
@@ -105,7 +106,7 @@ public final class XmppSettingsFactory {
     }
 
     /** Lets the XMPP servers that start from now on federate, with settings that depend on their listen addresses. */
-    public void federateWith(Function<ListenAddresses, @Nullable FederationSettings> settings) {
+    public void federateWith(Function<ListenAddresses, ? extends FederationService.@Nullable Factory> settings) {
         federation = settings;
     }
 

@@ -80,7 +80,8 @@ final class BackupSectionsTest {
 
     private byte[] backup(BackupSection... sections) throws Exception {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        BackupWriter.write(file, CIPHER, CONTENTS, List.of(sections), TestBackup.everything(tables), List.of());
+        BackupWriter.write(
+                file, CIPHER, CONTENTS, TestBackup.RULES, List.of(sections), TestBackup.everything(tables), List.of());
         return file.toByteArray();
     }
 
@@ -140,7 +141,7 @@ final class BackupSectionsTest {
     void anAccountThatIsCreatedDuringABackupIsLeftOut() {
         tables.commit(Change.of().put("users", "old@x", new byte[0]).build());
         TablesSnapshot captured = tables.image();
-        Predicate<String> isSaved = BackupSections.savedOwners(captured, tables);
+        Predicate<String> isSaved = BackupSections.savedOwners(TestBackup.RULES, captured, tables);
         tables.commit(Change.of().put("users", "new@x", new byte[0]).build());
         assertTrue(isSaved.test("old@x"));
         assertFalse(isSaved.test("new@x"));

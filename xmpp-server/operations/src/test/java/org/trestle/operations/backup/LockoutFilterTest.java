@@ -36,7 +36,8 @@ final class LockoutFilterTest {
             accounts.del(SAM).toCompletableFuture().join();
 
             BackupManifest backup = new BackupManifest(Instant.EPOCH, version, 1, "", false, List.of());
-            LockoutFilter filter = new LockoutFilter(tables.image(), backup, Instant.EPOCH, option, Set.of());
+            LockoutFilter filter =
+                    new LockoutFilter(TestBackup.RULES, tables.image(), backup, Instant.EPOCH, option, Set.of());
             tables.commit(
                     new Change(filter.apply(new Change.Op(BackupTables.ACCOUNTS, SAM, saved, false, Change.ANY))));
 

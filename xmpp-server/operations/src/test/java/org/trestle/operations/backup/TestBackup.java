@@ -12,10 +12,13 @@ import org.trestle.base.io.VersionedEncoding;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.Tables;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** A backup in memory, for tests of other packages. */
 public final class TestBackup {
+    static final BackupRules RULES = new BackupRules(TestCapabilities.ALL);
+
     private static final String PASSPHRASE = "correct horse battery";
 
     private static final BackupManifest CONTENTS = new BackupManifest(
@@ -45,6 +48,7 @@ public final class TestBackup {
                 out,
                 BackupCipher.of(PASSPHRASE, new SecureRandom()),
                 contents,
+                RULES,
                 List.of(),
                 everything(tables),
                 List.of());
@@ -99,7 +103,7 @@ public final class TestBackup {
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */
     public int apply(Tables tables, boolean running) throws IOException, ConsoleException {
         ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
-        BackupDiff differences = new BackupDiff(tables.image(), running, account -> false, change::add);
+        BackupDiff differences = new BackupDiff(RULES, tables.image(), running, account -> false, change::add);
         differences.find(open());
         if (change.total() > 0) {
             change.commit();

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.HttpsOrigin;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.ResolverAddress;
@@ -17,6 +18,7 @@ import org.trestle.admin.dns.ZoneRecordFormat;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.time.SimTimers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.net.dns.DnsClient;
 import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.floating.FloatingAddresses;
@@ -121,6 +123,7 @@ public final class FakeZones {
         ClusterDnsTopologyProvider sites = new ClusterDnsTopologyProvider(
                 cluster,
                 settings,
+                Capability.serverDomainsOf(TestCapabilities.ALL),
                 listen,
                 List::of,
                 () -> false,

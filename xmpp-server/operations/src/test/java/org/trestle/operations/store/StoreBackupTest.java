@@ -40,7 +40,7 @@ final class StoreBackupTest extends StoreFixture {
     @BeforeEach
     void startNode() throws Exception {
         start(1);
-        backup = new StoreBackup(cluster.node(0).cluster, store(0));
+        backup = new StoreBackup(cluster.node(0).cluster, store(0), List.of());
     }
 
     private Tables tables() {

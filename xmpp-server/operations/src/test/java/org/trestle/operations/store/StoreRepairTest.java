@@ -110,7 +110,7 @@ final class StoreRepairTest extends StoreFixture {
     private List<String> missingFromBackup(int node) throws ConsoleException, IOException {
         BackupSection.Selection everything = new BackupSection.Selection(
                 StateOnDisk.of(cluster.node(node).tables.image()), owner -> true, owner -> false);
-        return new StoreBackup(cluster.node(node).cluster, store(node)).save(everything, entry -> {});
+        return new StoreBackup(cluster.node(node).cluster, store(node), List.of()).save(everything, entry -> {});
     }
 
     @Test
@@ -140,7 +140,7 @@ final class StoreRepairTest extends StoreFixture {
         StoreFileEditor.loseRow(cluster.node(0), "entries");
         List<BackupSection.Entry> saved = new ArrayList<>();
 
-        List<String> missing = new StoreBackup(cluster.node(0).cluster, store(0))
+        List<String> missing = new StoreBackup(cluster.node(0).cluster, store(0), List.of())
                 .save(TestBackup.everything(cluster.node(0).tables), saved::add);
 
         assertEquals(List.of(List.of(), 6), List.of(missing, saved.size()));
@@ -190,7 +190,7 @@ final class StoreRepairTest extends StoreFixture {
         fill(1);
         cluster.advance(Duration.ofDays(3));
         chat("x".repeat(10_000));
-        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0), () -> 0);
+        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0), () -> 0, List.of());
 
         assertRefused(
                 "delete 6 archived messages and the oldest 18.5 KiB of the archives above the quota",

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.prep.CredentialNormalizer;
 import org.trestle.base.text.TextDecoder;
+import org.trestle.runtime.shell.ConsoleException;
 
 /**
  * Interprets the names of users in the arguments and options of all commands, before their handlers run. A name without a
@@ -71,6 +72,15 @@ public record UserNameArguments(Supplier<@Nullable String> primaryDomain, Predic
             return typed.endsWith(".") || (typed.matches(".*\\..*|[0-9a-f]{32}") && !isAccount.test(user));
         } catch (IllegalArgumentException noUserName) {
             return true;
+        }
+    }
+
+    /** Returns the first argument as a normalized bare JID. */
+    public static String bareJid(ConsoleRequest request) throws ConsoleException {
+        try {
+            return CredentialNormalizer.bareJid(request.argument(0));
+        } catch (IllegalArgumentException invalid) {
+            throw new ConsoleException(String.valueOf(invalid.getMessage()));
         }
     }
 }

@@ -13,6 +13,7 @@ import org.trestle.feature.carbons.CarbonsFeature;
 import org.trestle.feature.csi.CsiFeature;
 import org.trestle.feature.last.LastActivityFeature;
 import org.trestle.feature.offline.OfflineFeature;
+import org.trestle.feature.offline.OfflineMessageBackup;
 import org.trestle.feature.offline.OfflineStore;
 import org.trestle.feature.stanzaid.StanzaIdFeature;
 
@@ -28,6 +29,7 @@ public final class ChatCapability {
             .table("of-account.blocking", CONFIGURATION)
             .table("of-account.last-seen", DURABLE_STATE)
             .table("of-account.offline", DURABLE_STATE)
+            .backupRule(new OfflineMessageBackup())
             .table("of-account.offline-overflow", DURABLE_STATE)
             .liveTable(
                     "of-account.offline-taker",

@@ -17,6 +17,7 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ReadBarrier;
 import org.trestle.runtime.console.ReportedConnections;
+import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
@@ -111,17 +112,8 @@ public final class UserDeviceCommands {
                 + " logged out; a client that has stored the password can still log in with it");
     }
 
-    /** Returns the first argument as a normalized bare JID. */
-    public static String bareJid(ConsoleRequest request) throws ConsoleException {
-        try {
-            return CredentialNormalizer.bareJid(request.argument(0));
-        } catch (IllegalArgumentException invalid) {
-            throw new ConsoleException(String.valueOf(invalid.getMessage()));
-        }
-    }
-
     private String account(ConsoleRequest request) throws ConsoleException {
-        String jid = bareJid(request);
+        String jid = UserNameArguments.bareJid(request);
         if (!accounts.exists(jid)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "there is no account " + jid + "; \"xmpp user list\" shows the accounts");

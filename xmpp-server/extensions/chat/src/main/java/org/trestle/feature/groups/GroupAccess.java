@@ -3,13 +3,14 @@ package org.trestle.feature.groups;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.AccessKind;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.admin.capability.AccessGrant;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.cluster.api.Row;
 
 /** The access that an account has through its groups. */
-public final class GroupAccess {
-    private GroupAccess() {}
+public final class GroupAccess implements BackupRule.Access {
 
     /** Returns the account's groups. Only its directory can remove a member from an LDAP group. */
     public static List<AccessGrant> grantsOf(NodeContext node, String jid) {
@@ -29,11 +30,17 @@ public final class GroupAccess {
                 .toList();
     }
 
-    /** Returns whether {@code saved} is a row of memberships that has a group which the current row lacks. */
-    public static boolean addsMembership(@Nullable Row current, Row saved) {
-        return saved.table().equals(Membership.TABLE)
-                && !Membership.decode(current)
+    @Override
+    public String table() {
+        return Membership.TABLE;
+    }
+
+    @Override
+    public List<Grant> returning(@Nullable Row current, Row saved) {
+        return Membership.decode(current)
                         .groups()
-                        .containsAll(Membership.decode(saved).groups());
+                        .containsAll(Membership.decode(saved).groups())
+                ? List.of()
+                : List.of(new Grant(AccessKind.GROUP_MEMBER, saved.key()));
     }
 }

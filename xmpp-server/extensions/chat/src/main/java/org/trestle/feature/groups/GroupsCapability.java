@@ -26,6 +26,7 @@ public final class GroupsCapability {
             .table(Membership.TABLE, CONFIGURATION)
             .table(RoomGroups.TABLE, CONFIGURATION)
             .table(GroupBookmarkSync.TABLE, DURABLE_STATE)
+            .backupRule(new GroupAccess())
             .access(GroupAccess::grantsOf, Membership.TABLE, "of-account.shared-contacts", RoomGroups.TABLE)
             .alarm(
                     GroupSyncTask.GROUP_SYNC_INCOMPLETE,

@@ -3,23 +3,28 @@ package org.trestle.feature.offline;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.cluster.api.Row;
+import org.trestle.runtime.shell.ConsoleException;
 
 /**
  * Tells a restore the order of an account's offline messages. They are delivered in the order of their rows' versions, which
  * the backups of earlier releases lack.
  */
-public final class OfflineMessageBackup {
+public final class OfflineMessageBackup implements BackupRule.Order {
     public static final String TABLE = OfflineStore.TABLE;
 
     private static final OfflineMessage.SenderSequence NO_SEQUENCE = new OfflineMessage.SenderSequence("", 0);
 
     private record Evidence(Row row, long millis, int archivePosition, OfflineMessage.SenderSequence sequence) {}
 
-    private OfflineMessageBackup() {}
+    @Override
+    public String table() {
+        return TABLE;
+    }
 
     /** Returns the IDs that the account's archive has for these messages. */
-    public static List<String> archiveIds(List<Row> rows) {
+    private static List<String> archiveIds(List<Row> rows) {
         return rows.stream()
                 .filter(row -> {
                     OfflineMessage message = OfflineMessage.decode(row.value());
@@ -32,10 +37,10 @@ public final class OfflineMessageBackup {
     /**
      * Sorts rows without versions by the time at which they were stored. Within one millisecond, the archive or the sender's
      * sequence number decides.
-     *
-     * @param archiveOrder the {@link #archiveIds} in the order of the archive, or none if that is unknown
      */
-    public static List<Row> inProbableOrder(List<Row> rows, List<String> archiveOrder) {
+    @Override
+    public List<Row> inProbableOrder(String owner, List<Row> rows, ArchiveOrder archives) throws ConsoleException {
+        List<String> archiveOrder = archives.of(owner, archiveIds(rows));
         return rows.stream()
                 .map(row -> evidence(row, archiveOrder))
                 .sorted(Comparator.comparingLong(Evidence::millis)

@@ -15,11 +15,11 @@ import org.trestle.admin.capability.FileCopies;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.capability.StoredSecret;
+import org.trestle.admin.settings.BucketOptions;
 import org.trestle.feature.upload.catalog.SlotIssuer;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
 import org.trestle.feature.upload.http.UploadRoute;
 import org.trestle.feature.upload.links.LinkTracker;
-import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.replica.ReplicatedStore;
 
@@ -37,6 +37,8 @@ public final class UploadCapability {
             // A rollback must not disconnect the bucket that holds the uploaded files.
             .table("upload-bucket", DURABLE_STATE)
             .table("of-account.uploads", DURABLE_STATE)
+            .backupRule(new UploadBackupRules())
+            .dependentData(new UploadBackupRules())
             .secret(StoredSecret.of(
                             "upload-bucket",
                             "replace the bucket's access key, and run \"xmpp upload s3 enable\"",
@@ -86,7 +88,7 @@ public final class UploadCapability {
         UploadService uploads = new UploadService(
                 node.cluster(),
                 new DiskBlobStore(data.resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(data)),
-                S3BucketProvider::connectToS3,
+                BucketOptions::connect,
                 () -> linkOrigin(guestUrl.get(), node),
                 node.timers(),
                 node.metrics());

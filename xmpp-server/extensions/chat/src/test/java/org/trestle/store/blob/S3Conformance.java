@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Test;
-import org.trestle.feature.upload.storage.S3BucketProvider;
+import org.trestle.admin.settings.BucketOptions;
 import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.testing.LoopbackCertificate;
 import org.trestle.testing.SeaweedFs;
@@ -59,7 +59,7 @@ abstract class S3Conformance extends BlobStoreConformance {
         assertThrows(IOException.class, () -> wrongKey.size(NAME));
         message = failureOf(new S3BlobStore(location("-other"), tls()));
         assertTrue(message.endsWith("the bucket does not exist"), message);
-        message = failureOf(S3BucketProvider.connectToS3(location("")));
+        message = failureOf(BucketOptions.connect(location("")));
         assertTrue(message.contains("--bundle"), message);
     }
 

@@ -5,9 +5,9 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.NodeHooks;
 import org.trestle.admin.capability.StoredSecret;
+import org.trestle.admin.settings.BucketOptions;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.feature.upload.storage.S3BucketProvider;
 import org.trestle.operations.backup.BackupCreator;
 
 /** Registers scheduled backups with the node. */
@@ -46,7 +46,7 @@ public final class BackupScheduleCapability {
                 node.config().node().name(),
                 node.config().data(),
                 creator,
-                S3BucketProvider::connectToS3,
+                BucketOptions::connect,
                 node.timers(),
                 BoundedExecutors.create("scheduled-backup", 1, 1),
                 node.metrics()));

@@ -8,11 +8,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import org.trestle.admin.capability.Capability.ServerDomains;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.admin.settings.ReservedDomain;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.net.SubjectAltNames;
 import org.trestle.runtime.config.HostName;
 import org.trestle.runtime.ports.FloatingAddressStore;
@@ -30,9 +30,12 @@ public final class AcmeDnsNameSelector {
     private final AcmeConfig config;
     private final Cluster cluster;
     private final ClusterWideSettingsStore settings;
+    private final ServerDomains serverDomains;
     private final List<Supplier<? extends Collection<String>>> contributors = new CopyOnWriteArrayList<>();
 
-    public AcmeDnsNameSelector(AcmeConfig config, Cluster cluster, ClusterWideSettingsStore settings) {
+    public AcmeDnsNameSelector(
+            AcmeConfig config, Cluster cluster, ClusterWideSettingsStore settings, ServerDomains serverDomains) {
+        this.serverDomains = serverDomains;
         this.config = config;
         this.cluster = cluster;
         this.settings = settings;
@@ -59,7 +62,7 @@ public final class AcmeDnsNameSelector {
                     .filter(domain -> domain.identity() == null)
                     .forEach(domain -> found.add(domain.name()));
             // Include the MUC service's domain, because federated servers verify the certificate against that name too.
-            FederatedDomains.of(cluster.tables(), List.copyOf(found), settings.reservedDomains()).stream()
+            serverDomains.of(cluster.tables(), List.copyOf(found), settings.reservedDomains()).stream()
                     .filter(name -> !settings.domainNames().contains(name))
                     .forEach(found::add);
             NodePublicHostnameStore publicNames = new NodePublicHostnameStore(cluster);

@@ -27,6 +27,7 @@ import org.trestle.feature.calls.live.SilentCallCleaner;
 import org.trestle.feature.calls.quality.CallQualityFeature;
 import org.trestle.feature.calls.quality.QualityReportHandler;
 import org.trestle.feature.calls.space.GuestPolicyStore;
+import org.trestle.feature.calls.space.SavedSpaceRows;
 import org.trestle.protocol.call.BridgeRates;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.xmpp.handover.AdmissionRequestStore;
@@ -49,6 +50,7 @@ public final class CallsCapability {
             .install(CallsCapability::install)
             .settings(SpaceSections::all)
             .table("spaces", CONFIGURATION)
+            .backupRule(new SavedSpaceRows())
             .table("space-addresses", CONFIGURATION)
             .table("guest-policy", CONFIGURATION)
             .table("join-page-images", CONFIGURATION)
@@ -120,6 +122,7 @@ public final class CallsCapability {
         NodeHooks hooks = node.hooks();
         hooks.addRoute(joinRoute(node, parts.bridges(), parts.otherNodes()));
         hooks.addSecrets(stores.spaces()::credentials);
+        CallDrainSteps.install(hooks, stores.calls());
         DrainingSites draining = new DrainingSites(cluster);
         hooks.addSiteServices(() -> stores.calls().hosts().available().stream()
                 .map(host -> new SiteService(

@@ -5,27 +5,46 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.AccessKind;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.cluster.api.Row;
 
 /** Compares and combines the row of a space in a backup with its current row, for a rollback. */
-public final class SavedSpaceRows {
-    public static final String TABLE = MeetingSpaceStore.TABLE;
+public final class SavedSpaceRows implements BackupRule.Access {
+    @Override
+    public String table() {
+        return MeetingSpaceStore.TABLE;
+    }
 
-    private SavedSpaceRows() {}
+    @Override
+    public List<Grant> returning(@Nullable Row current, Row saved) {
+        return current == null
+                ? List.of(new Grant(AccessKind.DELETED_SPACE, joinId(saved)))
+                : returningAccess(current, saved).stream()
+                        .map(name -> new Grant(AccessKind.SPACE_ACCESS, name + " in " + joinId(saved)))
+                        .toList();
+    }
+
+    @Override
+    public @Nullable Lockout lockout(Row current, Row saved) {
+        byte[] kept = withSecretsOf(current, saved);
+        return kept == null ? null : new Lockout(new Grant(AccessKind.SPACE_LINK, joinId(saved)), kept);
+    }
 
     /** Returns the identifier in the space's link. */
-    public static String joinId(Row row) {
+    private static String joinId(Row row) {
         MeetingSpace space = MeetingSpaceStore.decode(row);
         return space == null ? row.key() : space.joinId();
     }
 
-    public static String displayName(Row row) {
+    @Override
+    public String displayName(Row row) {
         MeetingSpace space = MeetingSpaceStore.decode(row);
         return space == null ? row.key() : space.displayName();
     }
 
     /** Returns the members and the access methods that only the saved space has. */
-    public static List<String> returningAccess(Row current, Row saved) {
+    private static List<String> returningAccess(Row current, Row saved) {
         MeetingSpace now = MeetingSpaceStore.decode(current);
         MeetingSpace before = MeetingSpaceStore.decode(saved);
         if (now == null || before == null) {
@@ -41,7 +60,7 @@ public final class SavedSpaceRows {
     }
 
     /** Returns the saved space with the current link secrets and passcodes, or null if it has them already. */
-    public static byte @Nullable [] withSecretsOf(Row current, Row saved) {
+    private static byte @Nullable [] withSecretsOf(Row current, Row saved) {
         MeetingSpace now = MeetingSpaceStore.decode(current);
         MeetingSpace before = MeetingSpaceStore.decode(saved);
         if (now == null || before == null) {

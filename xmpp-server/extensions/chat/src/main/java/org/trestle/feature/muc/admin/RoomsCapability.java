@@ -13,6 +13,7 @@ import org.trestle.feature.muc.RoomOperatorActions;
 import org.trestle.feature.muc.archive.ArchiveFeature;
 import org.trestle.feature.muc.invitation.InvitationFeature;
 import org.trestle.feature.muc.maintenance.RoomAccess;
+import org.trestle.feature.muc.maintenance.RoomBackupRules;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.moderation.ModerationFeature;
 import org.trestle.feature.muc.selfping.SelfPingFeature;
@@ -62,6 +63,10 @@ public final class RoomsCapability {
                 .table("of-room.creator", CONFIGURATION)
                 .table("room-events", DURABLE_STATE)
                 .liveTable("room-occupants", "An occupant is a session. The affiliations and bans of a room are saved.")
+                .backupRule(new RoomBackupRules.PersistentRooms())
+                .backupRule(new RoomBackupRules.History())
+                .backupRule(new RoomBackupRules.Affiliations())
+                .dependentData(new RoomBackupRules.History())
                 .secret(StoredSecret.of("room-passwords", "ask the owners of rooms to change them", "rooms")
                         .inRows(row -> !Room.decode(row).config().password().isEmpty()))
                 .access(RoomAccess::grantsOf, "rooms", "of-room.names")

@@ -2,7 +2,6 @@ package org.trestle.feature.muc.maintenance;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -14,13 +13,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.backup.BackupRule;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
-import org.trestle.feature.muc.model.Affiliation;
 import org.trestle.feature.muc.model.HistoryEntry;
 import org.trestle.feature.muc.model.Room;
 import org.trestle.feature.muc.store.RoomStore;
@@ -30,28 +29,11 @@ import org.trestle.feature.muc.store.RoomUpdate;
  * Saves persistent rooms in a backup and restores them. A rollback to a backup does not restore temporary rooms,
  * meetings or occupants. A room that still exists also keeps its current subject and history.
  */
-public final class RoomBackup {
-    /** The table with one row for each room. */
-    public static final String ROOMS = RoomStore.ROOMS;
-
-    /** The table with the messages that a room sends on joining. */
-    public static final String HISTORY = RoomStore.EVENTS;
-
-    /** The order in which a room sends the rows of {@link #HISTORY}. */
-    public static final Comparator<Row> HISTORY_ORDER = Comparator.comparingLong(Row::version)
-            .thenComparingLong(row -> HistoryEntry.decode(row.value()).message().at());
+public final class RoomBackup implements BackupRule.RoomComparison {
+    private static final String ROOMS = RoomStore.ROOMS;
 
     private final Map<String, Row> savedRooms = new HashMap<>();
     private final Map<String, List<Row>> savedDetails = new HashMap<>();
-
-    /**
-     * The writes that roll the rooms back to a backup.
-     *
-     * @param writes unconditional writes, in order
-     * @param occupiedRooms the writes for rooms that currently have occupants; apply these with
-     *     {@link #restoreOccupied}
-     */
-    public record Plan(List<Change.Op> writes, List<Change.Op> occupiedRooms) {}
 
     /** Whether each key of the table begins with the JID of a room. */
     public static boolean isRoomTable(String table) {
@@ -61,26 +43,8 @@ public final class RoomBackup {
                 || table.startsWith(RoomStore.TABLE_PREFIX);
     }
 
-    /** Whether two rows of {@link #ROOMS} describe the same room, and not two successive rooms at one address. */
-    public static boolean isSameRoom(Row one, Row other) {
-        return Room.decode(one).salt().equals(Room.decode(other).salt());
-    }
-
-    /** Returns the JIDs that have a higher affiliation in the saved row of a room than in its current one. */
-    public static List<String> promoted(Row current, Row saved) {
-        List<Affiliation> ranks = List.of(
-                Affiliation.OUTCAST, Affiliation.NONE, Affiliation.MEMBER, Affiliation.ADMIN, Affiliation.OWNER);
-        Map<String, Affiliation> now = Room.decode(current).affiliations();
-        Map<String, Affiliation> before = Room.decode(saved).affiliations();
-        return Stream.concat(now.keySet().stream(), before.keySet().stream())
-                .distinct()
-                .filter(jid -> ranks.indexOf(before.getOrDefault(jid, Affiliation.NONE))
-                        > ranks.indexOf(now.getOrDefault(jid, Affiliation.NONE)))
-                .toList();
-    }
-
     /** Returns the rows of a room table that belong in a backup. */
-    public static Iterator<Row> rowsToSave(TablesSnapshot tables, String table) {
+    static Iterator<Row> rowsToSave(TablesSnapshot tables, String table) {
         Set<String> persistent = persistentRooms(tables);
         List<Row> rows = new ArrayList<>();
         tables.rows(table).forEachRemaining(row -> {
@@ -114,7 +78,7 @@ public final class RoomBackup {
     }
 
     /** Whether the row holds the latest events of a room, and no message of its history. */
-    public static boolean isTransient(Row row) {
+    static boolean isTransient(Row row) {
         return row.table().equals(RoomStore.EVENTS) && row.key().endsWith("/" + RoomStore.TRANSIENT_SUFFIX);
     }
 
@@ -122,6 +86,7 @@ public final class RoomBackup {
      * Adds a row from a backup to the set of rows to restore. Temporary rooms, which backups of earlier releases
      * contain, are skipped.
      */
+    @Override
     public void add(Row saved) {
         if (!saved.table().equals(ROOMS)) {
             if (!isTransient(saved)) {
@@ -135,6 +100,7 @@ public final class RoomBackup {
     }
 
     /** Compares the rooms in the backup with the current ones, and returns the writes that restore the backup. */
+    @Override
     public Plan plan(TablesSnapshot now) {
         Set<String> addresses = persistentRooms(now);
         addresses.addAll(savedRooms.keySet());
@@ -216,7 +182,7 @@ public final class RoomBackup {
      * Removes the sender's session from a history row that is being restored. Nodes treat every write of a history row
      * as a new message. Without a session, the restored message is neither broadcast again nor bounced.
      */
-    public static byte[] withoutSession(byte[] historyRow) {
+    static byte[] withoutSession(byte[] historyRow) {
         return HistoryEntry.decode(historyRow).withoutSession().encode();
     }
 
@@ -238,6 +204,7 @@ public final class RoomBackup {
      * Rolls back one room of {@link Plan#occupiedRooms}. The effects of the restored settings on the room's occupants
      * are committed in the same log entry.
      */
+    @Override
     public CompletionStage<Void> restoreOccupied(Tables tables, String address) {
         return RoomUpdate.apply(tables, Runnable::run, address, current -> rolledBack(address, current));
     }

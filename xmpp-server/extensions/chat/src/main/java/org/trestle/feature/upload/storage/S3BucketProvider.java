@@ -15,9 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.feature.upload.catalog.UploadSettingsStore;
-import org.trestle.net.outbound.OutboundHttpDefaults;
 import org.trestle.store.blob.BlobStore;
-import org.trestle.store.blob.S3BlobStore;
 import org.trestle.store.blob.S3Location;
 
 /** Gives access to the configured bucket, and remembers whether it works. Thread-safe. */
@@ -47,15 +45,6 @@ public final class S3BucketProvider {
     /** Returns a blob store for the given S3 location, which may differ from the configured bucket. */
     public BlobStore open(S3Location location) throws IOException {
         return connector.connect(location);
-    }
-
-    /** The {@link Connector} for real buckets. */
-    public static BlobStore connectToS3(S3Location location) throws IOException {
-        String remedy = "give its CA to \"xmpp upload s3 enable\" with --bundle";
-        return new S3BlobStore(
-                location,
-                OutboundHttpDefaults.trust(location.trust().isEmpty() ? null : location.trust(), remedy)
-                        .getSocketFactory());
     }
 
     /** Returns the store of the configured bucket, and fails if there is none. */

@@ -3,13 +3,17 @@ package org.trestle.feature.edge.admin;
 import static org.trestle.cluster.api.TableKind.CONFIGURATION;
 import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
+import org.trestle.admin.capability.SiteDrainStep;
 import org.trestle.admin.capability.SiteService;
 import org.trestle.admin.capability.StoredSecret;
+import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.feature.edge.link.LinkState;
+import org.trestle.runtime.shell.ConsoleException;
 
 /** Registers the administration of the edges with the node. {@link EdgeService} runs the links to them. */
 public final class EdgeCapability {
@@ -58,5 +62,29 @@ public final class EdgeCapability {
                                 link.up(),
                                 link.edge().draining()))
                         .toList());
+        node.hooks().addSiteDrainStep(site -> remainingIn(site, parts));
+    }
+
+    private static SiteDrainStep.Remaining remainingIn(String site, Parts parts) throws ConsoleException {
+        boolean hasEdges =
+                parts.links().get().stream().anyMatch(link -> link.site().equals(site));
+        List<EdgeStatusSnapshot> edges = hasEdges
+                ? parts.commands().control().survey().edges().stream()
+                        .filter(edge -> edge.link().site().equals(site))
+                        .toList()
+                : List.of();
+        int clients = 0;
+        long allocations = 0;
+        List<String> pending = new ArrayList<>();
+        for (EdgeStatusSnapshot edge : edges) {
+            EdgeStatusReport report = edge.report();
+            clients += edge.clients();
+            allocations += report == null ? 0 : report.relay().totalAllocations();
+            if (edge.state() != EdgeStatusSnapshot.State.DOWN
+                    && (report == null || !edge.edge().draining())) {
+                pending.add(edge.edge().name());
+            }
+        }
+        return new SiteDrainStep.Remaining(clients, 0, allocations, pending);
     }
 }

@@ -24,6 +24,7 @@ import org.trestle.feature.federation.Federation;
 import org.trestle.feature.federation.FederationAdminOperations;
 import org.trestle.feature.federation.FederationSettings;
 import org.trestle.feature.federation.link.OutboundLinks;
+import org.trestle.feature.federation.policy.FederatedDomains;
 import org.trestle.feature.federation.policy.FederationMode;
 import org.trestle.feature.federation.policy.FederationStore;
 import org.trestle.feature.federation.stream.FederationTls;
@@ -38,6 +39,7 @@ import org.trestle.runtime.ports.ListenAddresses;
 /** Registers federation with other XMPP servers with the node. The XMPP server runs the links while it is enabled. */
 public final class FederationCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
+            .serverDomains(FederatedDomains::of)
             .commands(
                     FederationCommands::definitions,
                     (node, parts) ->

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.admin.dns.SrvTargets;
 import org.trestle.admin.settings.ClusterWideSettingsStore;
 import org.trestle.base.address.IpNetwork;
 import org.trestle.base.error.ErrorCategory;
@@ -276,7 +277,7 @@ final class FederationCommands {
                 ROUTE.matcher(NetUtil.isValidIpV6Address(text) && !text.startsWith("[") ? "[" + text + "]" : text);
         String host = !parts.matches() ? "" : Objects.requireNonNullElse(parts.group(1), parts.group(2));
         int port = host.isEmpty() || parts.group(3) == null
-                ? RemoteXmppServerResolver.DEFAULT_PORT
+                ? SrvTargets.DEFAULT_SERVER_PORT
                 : Integer.parseInt(parts.group(3));
         if ((!NetUtil.isValidIpV6Address(host) && ClientHeader.domain(host) == null) || port < 1 || port > 65_535) {
             throw new ConsoleException(

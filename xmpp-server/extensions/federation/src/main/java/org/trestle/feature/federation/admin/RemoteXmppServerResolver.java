@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.admin.dns.SrvOrder;
+import org.trestle.admin.dns.SrvTargets;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.feature.federation.connect.RemoteServerDialer.Target;
 import org.trestle.net.SubjectAltNames;
@@ -27,8 +28,6 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 
 /** Looks up the servers of remote XMPP domains (RFC 6120 3.2, XEP-0368). Thread-safe. */
 public final class RemoteXmppServerResolver {
-    /** The port of a domain that has no SRV records. */
-    public static final int DEFAULT_PORT = 5269;
 
     private final DnsResolver resolver;
     private final Executor executor;
@@ -45,7 +44,7 @@ public final class RemoteXmppServerResolver {
      */
     public CompletionStage<List<Target>> targets(String domain) {
         String host = SubjectAltNames.ascii(domain);
-        List<Target> fallback = List.of(new Target(host, DEFAULT_PORT, false));
+        List<Target> fallback = List.of(new Target(host, SrvTargets.DEFAULT_SERVER_PORT, false));
         if (NetUtil.createInetAddressFromIpAddressString(host) != null) {
             return CompletableFuture.completedFuture(fallback);
         }

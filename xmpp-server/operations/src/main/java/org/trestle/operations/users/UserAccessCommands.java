@@ -1,4 +1,4 @@
-package org.trestle.feature.devices;
+package org.trestle.operations.users;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +17,7 @@ import org.trestle.runtime.console.ChangeScope;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleRequest;
+import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that disable and enable a user's account, and that end a user's sessions. */
@@ -53,7 +54,7 @@ public final class UserAccessCommands {
     }
 
     private Confirmation disable(ConsoleRequest request) throws ConsoleException {
-        String jid = UserDeviceCommands.bareJid(request);
+        String jid = UserNameArguments.bareJid(request);
         List<Binding> sessions = cluster.directory().bindings(jid);
         Await.appliedEverywhere(cluster, accounts.enable(jid, false));
         // This also ends the sessions of a node that has failed, and is not declared lost yet.

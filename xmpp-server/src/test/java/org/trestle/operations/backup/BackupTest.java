@@ -73,6 +73,7 @@ final class BackupTest {
                 file,
                 BackupCipher.of(PASSPHRASE, new SecureRandom()),
                 CONTENTS,
+                TestBackup.RULES,
                 List.of(),
                 TestBackup.everything(tables),
                 List.of());
@@ -86,7 +87,7 @@ final class BackupTest {
 
     private int rollBack(byte[] file, boolean running, Set<String> guests) throws IOException, ConsoleException {
         ChunkedTableChange change = new ChunkedTableChange(tables, running, () -> {});
-        new BackupDiff(tables.image(), running, guests::contains, change::add).find(open(file));
+        new BackupDiff(TestBackup.RULES, tables.image(), running, guests::contains, change::add).find(open(file));
         int total = change.total();
         if (total > 0) {
             change.commit();

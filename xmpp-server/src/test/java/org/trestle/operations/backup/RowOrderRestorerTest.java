@@ -9,13 +9,13 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.trestle.admin.backup.BackupRule.Order.ArchiveOrder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.offline.OfflineMessageBackup;
 import org.trestle.feature.offline.OfflineMessageImportExport;
 import org.trestle.feature.support.TestCapabilities;
-import org.trestle.operations.backup.RowOrderRestorer.ArchiveOrder;
 import org.trestle.protocol.jid.BareJid;
 import org.trestle.protocol.stanza.Message;
 import org.trestle.protocol.stanza.Payload;
@@ -50,11 +50,11 @@ final class RowOrderRestorerTest {
         long earlierIndex = restored.image().index();
         backup.apply(restored, isRollback);
         assertNotEquals(IDS, order(restored));
-        new RowOrderRestorer(restored, earlierIndex, ArchiveOrder.UNKNOWN).restore(backup.open());
+        new RowOrderRestorer(TestBackup.RULES, restored, earlierIndex, ArchiveOrder.UNKNOWN).restore(backup.open());
         assertEquals(IDS, order(restored));
 
         long index = restored.image().index();
-        new RowOrderRestorer(restored, earlierIndex, ArchiveOrder.UNKNOWN).restore(backup.open());
+        new RowOrderRestorer(TestBackup.RULES, restored, earlierIndex, ArchiveOrder.UNKNOWN).restore(backup.open());
         assertEquals(index, restored.image().index(), "a repetition writes nothing");
     }
 
@@ -74,7 +74,8 @@ final class RowOrderRestorerTest {
     void aRollbackLeavesTheMessagesOfAnExistingAccountAlone() throws Exception {
         store(i -> 1_000 - i);
         TestBackup backup = TestBackup.inFirstFormat(original, List.of("users", OfflineMessageBackup.TABLE));
-        new RowOrderRestorer(original, original.image().index(), ArchiveOrder.UNKNOWN).restore(backup.open());
+        new RowOrderRestorer(TestBackup.RULES, original, original.image().index(), ArchiveOrder.UNKNOWN)
+                .restore(backup.open());
         assertEquals(IDS, order(original));
     }
 }

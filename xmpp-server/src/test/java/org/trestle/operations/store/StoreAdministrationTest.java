@@ -19,9 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.trestle.admin.alarm.Alarm;
 import org.trestle.admin.backup.ArchivePager;
 import org.trestle.admin.capability.BackupSection;
+import org.trestle.admin.capability.Capability;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
+import org.trestle.feature.support.TestCapabilities;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.shell.ConsoleException;
@@ -53,7 +55,8 @@ final class StoreAdministrationTest extends StoreFixture {
                 .put("a", "b", bytes("newer"))
                 .commit());
         List<String> saved = records();
-        StoreBackup backup = new StoreBackup(cluster.node(0).cluster, store(0));
+        StoreBackup backup =
+                new StoreBackup(cluster.node(0).cluster, store(0), Capability.dependentDataOf(TestCapabilities.ALL));
         Queue<BackupSection.Entry> entries = new ArrayDeque<>();
         backup.save(
                 new BackupSection.Selection(
@@ -106,7 +109,8 @@ final class StoreAdministrationTest extends StoreFixture {
                 .commit());
         chat("kept");
         cluster.advance(Duration.ofDays(3));
-        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0), () -> 0);
+        StoreCommands commands = new StoreCommands(
+                cluster.node(0).cluster, store(0), () -> 0, Capability.dependentDataOf(TestCapabilities.ALL));
 
         assertThrows(
                 ConsoleException.class,
@@ -172,7 +176,8 @@ final class StoreAdministrationTest extends StoreFixture {
     }
 
     private String erase(String owner) throws ConsoleException {
-        return new StoreCommands(cluster.node(0).cluster, store(0), () -> 0)
+        return new StoreCommands(
+                        cluster.node(0).cluster, store(0), () -> 0, Capability.dependentDataOf(TestCapabilities.ALL))
                 .erase(new ConsoleRequest(List.of(owner), Map.of("--force", ""), null, true, null))
                 .toString();
     }
@@ -216,7 +221,8 @@ final class StoreAdministrationTest extends StoreFixture {
     }
 
     private List<String> problems() throws Exception {
-        return new StoreCommands(cluster.node(0).cluster, store(0), () -> 0)
+        return new StoreCommands(
+                        cluster.node(0).cluster, store(0), () -> 0, Capability.dependentDataOf(TestCapabilities.ALL))
                 .findings().stream()
                         .filter(DiagnosticFinding::isProblem)
                         .map(DiagnosticFinding::description)
