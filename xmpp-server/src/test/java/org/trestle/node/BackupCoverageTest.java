@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +21,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.muc.maintenance.RoomBackup;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.operations.backup.TestBackup;
 
 /** What a backup brings back, according to the declarations of the tables. */

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +31,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterIdentity;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.operations.backup.UnfinishedRestoreAlarms;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.store.replica.StoreLimits;

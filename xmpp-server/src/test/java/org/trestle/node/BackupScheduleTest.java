@@ -3,7 +3,7 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -25,6 +25,7 @@ import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.feature.support.InMemoryMembers;
 import org.trestle.operations.backup.BackupCreator;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.operations.backup.schedule.BackupAgeAlarm;
 import org.trestle.operations.backup.schedule.BackupScheduleCommands;
 import org.trestle.operations.backup.schedule.BackupScheduler;

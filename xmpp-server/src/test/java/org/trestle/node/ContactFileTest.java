@@ -1,11 +1,12 @@
 package org.trestle.node;
 
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.runtime.console.CommandDispatcher;
 
 final class ContactFileTest {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -28,6 +28,7 @@ import org.trestle.feature.calls.live.LiveCall;
 import org.trestle.feature.calls.live.LiveCallStore;
 import org.trestle.feature.calls.space.MeetingSpace;
 import org.trestle.node.migration.GuestRightsCleanupTask;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.server.ManualTimers;
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import java.io.IOException;
 import java.net.Socket;

@@ -2,7 +2,7 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -22,6 +22,7 @@ import org.trestle.admin.capability.Capability;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.runtime.console.CommandDispatcher;
 
 /** A new account inherits nothing from a deleted one of its name, in any table. */

@@ -7,8 +7,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -18,7 +16,6 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import org.apache.sshd.client.SshClient;
 import org.apache.sshd.client.channel.ChannelExec;
@@ -34,6 +31,7 @@ import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.pki.PkiDirectory;
+import org.trestle.testing.FreePorts;
 
 /** The SSH console of an in-process node, together with a client. */
 final class SshConsoleFixture implements AutoCloseable {
@@ -93,19 +91,7 @@ final class SshConsoleFixture implements AutoCloseable {
      * outgoing connection cannot take one before the service binds it.
      */
     static int freePort() throws IOException {
-        for (int attempt = 0; ; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(20_000, 30_000);
-            try {
-                for (int i = 0; i < CONSECUTIVE_PORTS; i++) {
-                    new ServerSocket(port + i, 1, InetAddress.getLoopbackAddress()).close();
-                }
-                return port;
-            } catch (IOException taken) {
-                if (attempt == 20) {
-                    throw taken;
-                }
-            }
-        }
+        return FreePorts.firstOf(CONSECUTIVE_PORTS);
     }
 
     boolean isOpen() {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -32,6 +32,7 @@ import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.feature.edge.EdgeRecord;
 import org.trestle.feature.edge.EdgeStore;
 import org.trestle.feature.support.InMemoryMembers;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.operations.backup.FormerMemberProbe;
 import org.trestle.operations.backup.TrialIsolation;
 import org.trestle.testing.RefusingPort;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.node.BackupTerminal.assertContains;
+import static org.trestle.operations.backup.BackupTerminal.assertContains;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -31,6 +31,7 @@ import org.trestle.feature.calls.space.MeetingSpaceField;
 import org.trestle.feature.calls.space.MeetingSpaceStore;
 import org.trestle.feature.calls.space.SpaceAccessEditor;
 import org.trestle.feature.cleanup.TombstoneCleanupTask;
+import org.trestle.operations.backup.BackupTerminal;
 import org.trestle.runtime.console.CommandDispatcher;
 import org.trestle.xmpp.policy.BridgeGuestStore;
 

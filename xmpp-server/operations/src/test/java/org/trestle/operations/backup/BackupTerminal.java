@@ -1,4 +1,4 @@
-package org.trestle.node;
+package org.trestle.operations.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,16 +17,16 @@ import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.runtime.shell.Terminal;
 
 /** A terminal that keeps its files in memory, and answers every prompt with one passphrase. */
-final class BackupTerminal implements Terminal {
-    static final String PASSPHRASE = "correct horse battery";
+public final class BackupTerminal implements Terminal {
+    public static final String PASSPHRASE = "correct horse battery";
 
     private final Map<String, byte[]> files = new HashMap<>();
     private final StringBuilder shown = new StringBuilder();
 
-    String typed = PASSPHRASE;
+    public String typed = PASSPHRASE;
 
     /** Runs a command line, checks its exit code, and returns its output. */
-    String run(CommandDispatcher commands, int exit, String line) throws IOException {
+    public String run(CommandDispatcher commands, int exit, String line) throws IOException {
         shown.setLength(0);
         assertEquals(
                 exit,
@@ -35,19 +35,19 @@ final class BackupTerminal implements Terminal {
         return shown.toString();
     }
 
-    void save(String name, String text) {
+    public void save(String name, String text) {
         files.put(name, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    void save(String name, byte[] content) {
+    public void save(String name, byte[] content) {
         files.put(name, content);
     }
 
-    void rename(String from, String to) {
+    public void rename(String from, String to) {
         files.put(to, Objects.requireNonNull(files.remove(from)));
     }
 
-    static void assertContains(String part, String text) {
+    public static void assertContains(String part, String text) {
         assertTrue(text.contains(part), text);
     }
 
