@@ -11,7 +11,7 @@
 
   <artifactId>admin</artifactId>
   <name>Trestle: admin</name>
-  <description>SSH, HTTPS, the web pages, and the interfaces through which a capability registers itself.</description>
+  <description>How operators reach a node: SSH, HTTPS and the web pages.</description>
 
   <properties>
     <test.forks>1</test.forks>

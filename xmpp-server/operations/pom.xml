@@ -11,7 +11,7 @@
 
   <artifactId>operations</artifactId>
   <name>Trestle: operations</name>
-  <description>The services that operate a node: backups, diagnostics, migration and the web server.</description>
+  <description>What operators do with a node: commands, backups, drains and diagnostics. It depends on no extension.</description>
 
   <properties>
     <!-- This module builds on almost all earlier ones, so none is tested beside it. -->
