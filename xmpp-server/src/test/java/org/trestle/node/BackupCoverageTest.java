@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.muc.maintenance.RoomBackup;
 import org.trestle.operations.backup.BackupTerminal;
@@ -166,6 +168,16 @@ final class BackupCoverageTest {
         assertContains("holds no data", run(node, 1, "backup check empty"));
         assertContains("holds no data", run(node, 1, "backup rollback empty --force"));
         assertContains("holds no data", run(spare, 1, "backup restore empty"));
+    }
+
+    @Test
+    void aBackupWithATableThatNoCapabilityOwnsIsRefused() throws Exception {
+        LocalTables other = new LocalTables(Capabilities.catalog().with(Map.of("polls", TableKind.CONFIGURATION)));
+        other.commit(Change.of().put("polls", "lunch", new byte[1]).build());
+        terminal.save("other.bak", new TestBackup(other).file());
+
+        assertContains("data of the kind \"polls\"", run(node, 1, "backup rollback other --force"));
+        assertContains("data of the kind \"polls\"", run(spare, 1, "backup restore other"));
     }
 
     @Test

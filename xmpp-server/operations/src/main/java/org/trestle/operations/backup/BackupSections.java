@@ -15,6 +15,7 @@ import org.trestle.auth.accounts.AccountIdentity;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateOnDisk;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.runtime.console.DataLoss;
@@ -62,13 +63,18 @@ final class BackupSections {
         return tables.get(BackupTables.ACCOUNTS, owner) != null || tables.get(BackupTables.ROOMS, owner) != null;
     }
 
-    /** Rejects a backup that contains a section for which no {@link BackupSection} is registered on this node. */
-    void requireKnown(BackupFile file) throws ConsoleException {
+    /** Rejects a backup that contains a table or a section that no capability of this node owns. */
+    void requireKnown(BackupFile file, TableCatalog catalog) throws ConsoleException {
+        List<String> unknown = new ArrayList<>(
+                BackupTables.withoutOwner(catalog, file.summary().tables()));
         for (String name : file.summary().sections().keySet()) {
             if (sections.stream().noneMatch(section -> section.name().equals(name))) {
-                throw new ConsoleException("the backup contains data of the kind \"" + name
-                        + "\", which this version cannot restore; use the version that wrote it. Nothing was changed");
+                unknown.add(name);
             }
+        }
+        if (!unknown.isEmpty()) {
+            throw new ConsoleException("the backup contains data of the kind \"" + unknown.getFirst()
+                    + "\", which this version cannot restore; use the version that wrote it. Nothing was changed");
         }
     }
 

@@ -128,6 +128,13 @@ record BackupSummary(
         return new BackupSummary(backup.contents(), rows, domains, memory, sections, owners, missing, gaps);
     }
 
+    /** Returns the names of the tables that have rows. */
+    List<String> tables() {
+        return rows.keySet().stream()
+                .filter(name -> rows.getOrDefault(name, 0) > 0 && !name.startsWith(OPERATORS + " "))
+                .toList();
+    }
+
     /** Returns the counts by their JSON field names. */
     Map<String, Integer> counts() {
         Map<String, Integer> counts = new LinkedHashMap<>();

@@ -1,6 +1,8 @@
 package org.trestle.operations.backup;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.GatewayStore;
 import org.trestle.cluster.api.Row;
@@ -29,12 +31,20 @@ final class BackupTables {
     private BackupTables() {}
 
     /**
-     * Returns whether backups include the table. Tables of transient state and tables that this release does not know
-     * are excluded.
+     * Returns whether backups include the table. Tables of transient state and {@linkplain #withoutOwner tables without an
+     * owner} are excluded.
      */
     static boolean isSaved(TableCatalog catalog, String table) {
         TableKind kind = catalog.kindOf(table);
         return kind != null && kind != TableKind.LIVE_STATE;
+    }
+
+    /** Returns those of the tables that no capability of this node declares, so that their rows can be neither saved nor restored. */
+    static List<String> withoutOwner(TableCatalog catalog, Collection<String> tables) {
+        return tables.stream()
+                .filter(table -> catalog.kindOf(table) == null)
+                .sorted()
+                .toList();
     }
 
     /**

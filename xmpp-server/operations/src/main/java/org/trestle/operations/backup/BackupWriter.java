@@ -90,6 +90,10 @@ final class BackupWriter {
         out.writeUTF("");
         Map<String, Long> items = new TreeMap<>();
         List<String> missing = new ArrayList<>(absent);
+        for (String table : BackupTables.withoutOwner(tables.catalog(), tables.names())) {
+            missing.add("the table \"" + table
+                    + "\", which this node does not know; make the backup on a node with the newest version");
+        }
         for (BackupSection section : sections) {
             out.writeUTF(section.name());
             out.flush();

@@ -91,7 +91,7 @@ final class RestoreProcedure {
             throw alreadyInCluster();
         }
         BackupManifest.Member former = former(request, contents);
-        sections.requireKnown(file);
+        sections.requireKnown(file, cluster.tables().catalog());
         if (joins) {
             if (!clustered) {
                 join(request);
@@ -111,7 +111,7 @@ final class RestoreProcedure {
         BackupFile file = BackupFile.open(request);
         BackupManifest contents = file.summary().contents();
         BackupManifest.Member former = former(request, contents);
-        sections.requireKnown(file);
+        sections.requireKnown(file, cluster.tables().catalog());
         boolean formsCluster = cluster.status().awaitsCluster();
         if (formsCluster) {
             requireUnused();

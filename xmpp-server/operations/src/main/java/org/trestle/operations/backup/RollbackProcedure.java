@@ -66,7 +66,7 @@ final class RollbackProcedure {
                     ErrorCategory.BUSY, "this node has no quorum, so nothing can be changed (\"xmpp cluster status\")");
         }
         BackupFile file = BackupFile.open(request);
-        snapshots.sections().requireKnown(file);
+        snapshots.sections().requireKnown(file, cluster.tables().catalog());
         try {
             return request.has(DataLossGuard.FORCE)
                     ? DestructiveOperationLock.run(cluster, "backup rollback", () -> rollBack(request, file))

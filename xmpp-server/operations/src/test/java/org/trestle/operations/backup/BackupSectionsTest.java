@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.sim.LocalNode;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.feature.support.TestCapabilities;
 import org.trestle.runtime.console.DataLoss;
@@ -104,6 +107,21 @@ final class BackupSectionsTest {
         assertEquals("files0", reader.nextEntry().owner());
         assertEquals("", reader.nextSection());
         assertNull(reader.nextEntry());
+    }
+
+    @Test
+    void aTableWithoutAnOwnerIsReportedAsMissing() throws Exception {
+        LocalNode node = new LocalNode();
+        LocalTables known = new LocalTables(node);
+        known.upgrade();
+        node.tables()
+                .withCatalog(TableCatalog.CORE.with(Map.of("polls", TableKind.CONFIGURATION)))
+                .commit(Change.of().put("polls", "lunch", new byte[1]).build());
+
+        List<String> missing = BackupSummary.of(new TestBackup(known).open()).missing();
+
+        assertEquals(1, missing.size(), missing::toString);
+        assertTrue(missing.getFirst().startsWith("the table \"polls\""), missing::toString);
     }
 
     @Test
