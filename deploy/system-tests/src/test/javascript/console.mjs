@@ -32,7 +32,7 @@ async function importUsers() {
   const lines = ["\uFEFFEmail;Password", "alice@trestle.test;another one", "nobody@elsewhere.example;secret", ...names];
   await page.getByLabel("CSV file").setInputFiles(csv(lines.join("\r\n"), "utf16le"));
   await row("alice@trestle.test").getByText("Unchanged").waitFor();
-  await row("Line 3").getByText(/elsewhere.example|domain/).waitFor();
+  await row("Line 3").getByText("its domain is not served here").waitFor();
   await picture("import");
   await page.getByLabel("Also set the passwords").check();
   await row("alice@trestle.test").getByText("New password").waitFor();
