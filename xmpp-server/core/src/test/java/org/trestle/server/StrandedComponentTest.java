@@ -133,6 +133,15 @@ final class StrandedComponentTest extends StreamDrainerFixture {
     }
 
     @Test
+    void theNodeDoesNotLookEmptyWhileTheDrainMakesNoStep() throws Exception {
+        beginCall();
+        drainFor(6);
+        leaving.serve(false);
+        pass(Duration.ofSeconds(5));
+        assertEquals(DOMAIN, leaving.core.remaining().moving());
+    }
+
+    @Test
     void aStopResetsItsQuietConnection() throws Exception {
         takeBack();
         var stopped = leaving.internals().transferForShutdown().toCompletableFuture();

@@ -58,6 +58,9 @@ public final class ComponentDrainer {
         int endedCalls;
         boolean hasArrived;
 
+        /** Changes only together with {@link #state}, so that a report always has one of them for an absent component. */
+        boolean isMoving;
+
         /** Its connections to this node that the drain is not ending. */
         int connections;
 
@@ -105,14 +108,10 @@ public final class ComponentDrainer {
     /** Returns a component that has just been redirected, and has not reached another node yet, or null. */
     public @Nullable String moving() {
         return moves.entrySet().stream()
-                .filter(each -> isMoving(each.getValue()))
+                .filter(each -> each.getValue().isMoving)
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .orElse(null);
-    }
-
-    private boolean isMoving(Move move) {
-        return !move.hasArrived && !hasPassed(RECONNECT_TIMEOUT, move.redirectedAtNanos);
     }
 
     private boolean hasPassed(Duration time, long sinceNanos) {
@@ -177,7 +176,8 @@ public final class ComponentDrainer {
             LOG.warn("{}", new UnmovedComponent(domain, State.CALLS_ENDED, move.endedCalls, 0).describe());
         }
         move.hasArrived |= isElsewhere;
-        State state = move.hasArrived || isMoving(move) ? null : stateOf(move, isHere);
+        move.isMoving = !move.hasArrived && !hasPassed(RECONNECT_TIMEOUT, move.redirectedAtNanos);
+        State state = move.hasArrived || move.isMoving ? null : stateOf(move, isHere);
         if (state != null && state != move.state && move.endedCalls == 0) {
             LOG.warn(
                     "{}; give it a connector, a load balancer or floating addresses",
@@ -248,6 +248,7 @@ public final class ComponentDrainer {
         }
         move.attemptsLeft--;
         move.hasArrived = false;
+        move.isMoving = true;
         move.state = null;
         move.redirectedAtNanos = timers.nanos();
         move.connectedAtNanos = move.redirectedAtNanos;
