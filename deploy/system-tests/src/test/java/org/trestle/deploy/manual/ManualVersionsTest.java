@@ -26,7 +26,7 @@ final class ManualVersionsTest {
 
     /** The changelog has sections only for later releases than these. */
     private static final List<String> RELEASES_WITHOUT_SECTION =
-            List.of("1.5.0", "1.4.0", "1.3.0", "1.2.0", "1.1.0", "1.0.0", "0.3.0", "0.2.0", "0.1.0");
+            List.of("1.6.0", "1.5.0", "1.4.0", "1.3.0", "1.2.0", "1.1.0", "1.0.0", "0.3.0", "0.2.0", "0.1.0");
 
     private static final Pattern RELEASE_HEADING = Pattern.compile("(?m)^## (\\d+\\.\\d+\\.\\d+) (.*)");
 
@@ -63,7 +63,7 @@ final class ManualVersionsTest {
         List<String> releases = Stream.concat(
                         releases().stream().map(heading -> heading.group(1)), RELEASES_WITHOUT_SECTION.stream())
                 .toList();
-        assertTrue(releases.contains("1.6.0"), releases::toString);
+        assertTrue(releases.contains("1.7.0"), releases::toString);
         assertTrue(
                 Files.readString(Repository.file("pom.xml")).contains("\n  <version>" + releases.get(0) + "<"),
                 "the changelog begins with the present version");
