@@ -77,7 +77,7 @@ public final class CallBridgeCapability {
                     "Such requests that got no answer within 30 s, or 2 s for an admission, by `bridge`.")
             .metric(
                     ComponentTraffic.UNTRACKED_METER,
-                    "Messages that a plain component may not have read when its connection failed, and that were too many to be returned, by `bridge`.")
+                    "Messages that a direct bridge may not have read when its connection failed, and that were too many to be returned, by `bridge`.")
             .alarm(
                     BridgeAlarms.BRIDGE_REFUSED,
                     Layer.LOGIN,
