@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.published;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ResultUnits;
 import org.trestle.deploy.bench.Results;
@@ -10,6 +11,9 @@ import org.trestle.deploy.bench.Workload;
 
 /** Formats the README's figures: a table of the pauses after a fault, and the {@linkplain ReadmeComparison comparison}. */
 final class ReadmeFigures {
+    /** These faults do not help a reader to choose a setup, so only the result page has them, unless their run has failed. */
+    private static final Pattern SECONDARY_FAULTS = Pattern.compile("Drain of .*|.* and the active bridge");
+
     private final Map<PublishedWorkload, Results> all;
 
     ReadmeFigures(Map<PublishedWorkload, Results> all) {
@@ -32,13 +36,18 @@ final class ReadmeFigures {
                 + faultRows(results)
                 + (direct == null ? "" : faultRows(direct))
                 + (clients == null ? "" : new ReadmeClientPauses(clients).rows())
-                + "\nPauses are medians, and messages are totals, of " + runs + ".\n\n";
+                + "\nPauses are medians, and messages are totals, of " + runs
+                + ". The result page has [drains and further faults](docs/bench/results.md#pauses).\n\n";
     }
 
     private static String faultRows(Results results) {
         String own = PublishedPages.trestle(results);
         StringBuilder table = new StringBuilder();
         for (Results.Row fault : rows(results, ResultUnits.BRIDGE_PAUSE).toList()) {
+            if (SECONDARY_FAULTS.matcher(fault.title()).matches()
+                    && fault.failures().isEmpty()) {
+                continue;
+            }
             table.append("| ").append(fault.title());
             for (String unit :
                     List.of(ResultUnits.BRIDGE_PAUSE, ResultUnits.USER_PAUSE, ResultUnits.LOST, ResultUnits.REPEATED)) {

@@ -230,8 +230,11 @@ final class PublishedPagesTest {
                 workload|Crash of a direct bridge's node|messages lost
                 sample|Trestle|1
                 sample|Trestle|2
+                workload|Drain of a direct bridge's node|a bridge's pause in seconds
+                sample|Trestle|1
                 """);
         assertTrue(readme.contains("| Crash of a direct bridge's node | 1.0 s | 3.0 s | 3 |"), readme);
+        assertFalse(readme.contains("| Drain of a direct bridge's node"), readme);
         assertTrue(readme.contains("runs, or 2 for a direct bridge."), readme);
     }
 
