@@ -71,7 +71,8 @@ final class DirectBridgesIT {
     Path directory;
 
     private ProcessCluster cluster;
-    private int sent;
+    private volatile int sent;
+    private volatile boolean isQuiet;
 
     @AfterEach
     void stop() {
@@ -109,6 +110,13 @@ final class DirectBridgesIT {
             assertCallsContinue("the crash of " + node.name(), false);
         }
 
+        // A program that dies with unread input resets its connection, and then gets the grace period.
+        isQuiet = true;
+        await(
+                "the bridges have read all messages",
+                () -> received.keySet().stream()
+                        .filter(flow -> USERS.stream().anyMatch(user -> flow.endsWith("/" + user)))
+                        .allMatch(flow -> latest(flow) == sent));
         programs.forEach(Process::destroyForcibly);
         Await.untilTrue(
                 AT_ONCE,
@@ -209,6 +217,9 @@ final class DirectBridgesIT {
     }
 
     private void sendMessages() {
+        if (isQuiet) {
+            return;
+        }
         sent++;
         for (int user = 0; user < USERS.size(); user++) {
             for (String bridge : BRIDGES) {
