@@ -53,6 +53,7 @@ final class NodeLossTest {
         Peer dave = cluster.node(1).client("dave", "d");
         Peer alice = cluster.node(0).client("alice", "a");
         Peer carol = cluster.node(0).client("carol", "c");
+        TestCluster.await(cluster.node(0).callBridges.setGracePeriod("cb2", Duration.ofSeconds(3)));
         Peer lostBridge = cluster.node(0).component("cb2");
         sendPresence(alice, bob.jid, bob);
         sendPresence(alice, Jid.of("room@cb1.trestle.test/alice"), bridge);
