@@ -209,9 +209,9 @@ final class DialoguesTest {
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
             case "a program and a standby have the old secret of cb1" -> {
                 String old = Secret.of("ABCDEFGHIJKLMNOPAb1").fingerprint();
-                byte[] uses = SecretUse.encode(List.of(
-                        new SecretUse(old, "192.0.2.1", "", true), new SecretUse(old, "192.0.2.2", "media2", false)));
-                node.cluster().rpc().register(SecretUse.SUBJECT, name -> CompletableFuture.completedFuture(uses));
+                List<SecretUse> uses = List.of(
+                        new SecretUse(old, "192.0.2.1", "", true), new SecretUse(old, "192.0.2.2", "media2", false));
+                SecretUse.RPC.serve(node.cluster().rpc(), name -> CompletableFuture.completedFuture(uses));
             }
             case "alice has logged in from an address with a line feed" ->
                 node.userEvents.record(

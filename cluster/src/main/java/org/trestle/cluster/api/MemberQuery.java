@@ -65,6 +65,11 @@ public final class MemberQuery {
         return ask(node -> rpc.call(node, subject, request).thenApply(decoder));
     }
 
+    /** Like {@link #ask}, for a request that is the same for all members. */
+    public <Q, R> CompletionStage<MemberReplies<R>> call(NodeRpc rpc, RpcMethod<Q, R> method, Q request) {
+        return ask(node -> method.call(rpc, node, request));
+    }
+
     /**
      * Starts a request for each member, and completes when all have ended. The stage never fails.
      *

@@ -1,7 +1,9 @@
 package org.trestle.cluster.api;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -68,5 +70,17 @@ public final class MemberReplies<T> {
     /** Like {@link #answers}, for a caller that does not need to know which member gave which answer. */
     public List<T> values(Consumer<Missing<T>> onMissing) {
         return answers(onMissing).stream().map(Answer::value).toList();
+    }
+
+    /**
+     * Returns the answers by the members' names, after passing each name without an answer to {@code onMissing}. A machine that
+     * has rejoined is listed twice until its former membership has been removed, and counts as having answered.
+     */
+    public Map<String, T> byName(Consumer<String> onMissing) {
+        List<String> missing = new ArrayList<>();
+        Map<String, T> byName = new LinkedHashMap<>();
+        answers(each -> missing.add(each.name())).forEach(answer -> byName.put(answer.name(), answer.value()));
+        missing.stream().filter(name -> !byName.containsKey(name)).forEach(onMissing);
+        return byName;
     }
 }

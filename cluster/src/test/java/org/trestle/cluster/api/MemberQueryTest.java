@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,25 @@ final class MemberQueryTest {
         add("fenced", false);
         assertEquals(List.of("self answer", "fenced DOWN"), outcomes(servers().withoutWaitingForDownMembers()));
         assertEquals(List.of(self), asked);
+    }
+
+    @Test
+    void aMachineThatHasRejoinedIsNotMissingUnderItsName() {
+        add("self", true);
+        add("dead", false);
+        ClusterStatus.Peer own = peers.getFirst();
+        NodeId former = new NodeId("3333333333333333");
+        peers.add(TestStatus.peer(former, own.name(), own.cluster(), own.client(), true, false, Duration.ZERO));
+        List<String> missing = new ArrayList<>();
+        assertEquals(
+                Map.of("self", "answer"),
+                servers()
+                        .withoutWaitingForDownMembers()
+                        .ask(this::request)
+                        .toCompletableFuture()
+                        .resultNow()
+                        .byName(missing::add));
+        assertEquals(List.of("dead"), missing);
     }
 
     @Test

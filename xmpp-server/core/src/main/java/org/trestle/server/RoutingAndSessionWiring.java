@@ -338,7 +338,7 @@ final class RoutingAndSessionWiring {
                         ConnectorNote.SUBJECT,
                         request -> CompletableFuture.completedFuture(
                                 ConnectorNote.encode(components.notes().all())));
-        cluster.rpc().register(SecretUse.SUBJECT, components.secretUses()::answer);
+        SecretUse.RPC.serve(cluster.rpc(), components.secretUses()::answer);
         cluster.rpc()
                 .register(TrafficSummary.SUBJECT, router.componentDelivery().traffic()::answer);
         backlogs = new BacklogMonitor(timers.nanos());

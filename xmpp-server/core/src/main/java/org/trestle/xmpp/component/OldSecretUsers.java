@@ -1,7 +1,5 @@
 package org.trestle.xmpp.component;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +29,7 @@ public record OldSecretUsers(ComponentSecrets.Old old, List<User> users, List<St
     public static CompletionStage<OldSecretUsers> query(Cluster cluster, String name, ComponentSecrets.Old old) {
         return MemberQuery.servers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .call(cluster.rpc(), SecretUse.SUBJECT, name.getBytes(UTF_8), SecretUse::decode)
+                .call(cluster.rpc(), SecretUse.RPC, name)
                 .thenApply(replies -> {
                     List<String> silent = new ArrayList<>();
                     List<User> uses = replies.answers(missing -> silent.add(missing.name())).stream()

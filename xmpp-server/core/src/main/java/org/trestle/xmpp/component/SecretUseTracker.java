@@ -1,9 +1,8 @@
 package org.trestle.xmpp.component;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -64,9 +63,8 @@ public final class SecretUseTracker {
         }
     }
 
-    /** Answers the RPC {@link SecretUse#SUBJECT}. */
-    public CompletionStage<byte[]> answer(byte[] request) {
-        String name = new String(request, UTF_8);
+    /** Answers the RPC {@link SecretUse#RPC}. */
+    public CompletionStage<List<SecretUse>> answer(String name) {
         Map<Peer, Boolean> isConnected = new LinkedHashMap<>();
         // A connection is recorded as seen before it is removed, so this order misses none.
         for (Endpoint endpoint : endpoints.all()) {
@@ -85,9 +83,9 @@ public final class SecretUseTracker {
                 }
             });
         }
-        return CompletableFuture.completedFuture(SecretUse.encode(isConnected.entrySet().stream()
+        return CompletableFuture.completedFuture(isConnected.entrySet().stream()
                 .map(each -> each.getKey().use(each.getValue()))
-                .toList()));
+                .toList());
     }
 
     /** Returns the fingerprint of the secret of a component's newest connection to this node, or an empty string. */

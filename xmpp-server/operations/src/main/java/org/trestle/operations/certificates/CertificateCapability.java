@@ -18,7 +18,6 @@ import org.trestle.operations.diagnostics.alarms.CertificateAlarms;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.pki.PkiFileResolver;
-import org.trestle.runtime.query.ClusterQuery;
 
 /** Declares the keys and certificates that a node presents to its clients. */
 public final class CertificateCapability {
@@ -28,8 +27,7 @@ public final class CertificateCapability {
             .commands(PkiCommands::definitions, (node, parts) -> new PkiCommands(node.settings(), parts.files()))
             .commands(
                     CertificateUsageCommands::definitions,
-                    (node, parts) -> new CertificateUsageCommands(
-                            new ClusterQuery(node.cluster()), parts.uses(), parts.queries()))
+                    (node, parts) -> new CertificateUsageCommands(node.cluster(), parts.uses(), parts.queries()))
             .commands(AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
             // A rollback leaves ACME certificates unchanged, because the one in the backup might have expired.
             .table(".acme", DURABLE_STATE)

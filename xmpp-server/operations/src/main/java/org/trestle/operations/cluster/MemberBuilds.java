@@ -1,7 +1,5 @@
 package org.trestle.operations.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -12,11 +10,14 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.shell.BuildInfo;
 
 /** Asks the members for their version and commit. Thread-safe. */
 final class MemberBuilds {
-    private static final String SUBJECT = "build";
+    private static final RpcMethod<RpcCodec.None, BuildInfo> RPC =
+            new RpcMethod<>("build", RpcCodec.NONE, RpcCodec.TEXT.map(MemberBuilds::encode, MemberBuilds::decode));
 
     /** Operators need the status most during a failure, so a member that hangs may delay it only briefly. */
     private static final long TIMEOUT_MILLIS = 200;
@@ -30,8 +31,7 @@ final class MemberBuilds {
     MemberBuilds(Cluster cluster, BuildInfo own) {
         this.cluster = cluster;
         this.own = own;
-        String reply = own.commit() == null ? own.version() : own.version() + "\n" + own.commit();
-        cluster.rpc().register(SUBJECT, request -> CompletableFuture.completedFuture(reply.getBytes(UTF_8)));
+        RPC.serve(cluster.rpc(), _ -> CompletableFuture.completedFuture(own));
     }
 
     /** Returns the builds of this node and of the members that are up and report one. Blocks briefly. */
@@ -57,17 +57,19 @@ final class MemberBuilds {
 
     /** Returns a copy of the stage, so that a reply is still recorded after the caller's timeout. */
     private CompletableFuture<BuildInfo> refresh(NodeId member) {
-        return cluster.rpc()
-                .call(member, SUBJECT, new byte[0])
-                .thenApply(MemberBuilds::decode)
+        return RPC.call(cluster.rpc(), member, RpcCodec.None.VALUE)
                 .whenComplete((build, failure) -> reported.compute(member, (id, earlier) -> build))
                 .toCompletableFuture()
                 .copy();
     }
 
+    private static String encode(BuildInfo build) {
+        return build.commit() == null ? build.version() : build.version() + "\n" + build.commit();
+    }
+
     /** Ignores further lines, which a later version may add. */
-    private static BuildInfo decode(byte[] reply) {
-        String[] lines = new String(reply, UTF_8).split("\n", -1);
+    private static BuildInfo decode(String reply) {
+        String[] lines = reply.split("\n", -1);
         return new BuildInfo(lines[0], lines.length < 2 || lines[1].isEmpty() ? null : lines[1]);
     }
 }

@@ -3,6 +3,7 @@ package org.trestle.operations.drain;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -13,13 +14,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.Placement;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.operations.floating.AddressReleaseSignal;
 import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
-import org.trestle.runtime.query.ClusterQuery;
-import org.trestle.runtime.query.ClusterQuery.Replies;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.server.RedirectTargets;
 import org.trestle.xmpp.policy.DrainingNodes;
 
@@ -28,14 +32,15 @@ import org.trestle.xmpp.policy.DrainingNodes;
  * nodes of other sites are targets only if this site has none. Thread-safe.
  */
 final class DrainTargets implements RedirectTargets {
-    private static final String RPC_SUBJECT = "takes";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("takes", RpcCodec.NONE, StringRowJsonCodec.ROWS);
 
     private final Cluster cluster;
     private final DrainingNodes draining;
     private final int componentPort;
     private final int sharedPort;
     private final Supplier<CompletionStage<FloatingAddresses>> floatingAddresses;
-    private final ClusterQuery clusterQuery;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final NodePublicHostnameStore publicNames;
     private final AddressReleaseSignal release = new AddressReleaseSignal();
     private volatile boolean isForced;
@@ -64,15 +69,13 @@ final class DrainTargets implements RedirectTargets {
         this.componentPort = componentPort;
         this.sharedPort = sharedPort;
         this.floatingAddresses = floatingAddresses;
-        this.clusterQuery = new ClusterQuery(cluster);
-        clusterQuery.register(
-                RPC_SUBJECT,
-                () -> acceptsClients.getAsBoolean()
-                        ? List.of(List.of(
-                                Integer.toString(componentPort),
-                                Integer.toString(advertisedSharedPort),
-                                ownHosts().filter(isCertified).collect(Collectors.joining(" "))))
-                        : List.of());
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(() -> acceptsClients.getAsBoolean()
+                ? List.of(List.of(
+                        Integer.toString(componentPort),
+                        Integer.toString(advertisedSharedPort),
+                        ownHosts().filter(isCertified).collect(Collectors.joining(" "))))
+                : List.of());
     }
 
     private Stream<String> ownHosts() {
@@ -92,16 +95,17 @@ final class DrainTargets implements RedirectTargets {
 
     /** Asks the other nodes whether they accept clients and on which ports, and updates the redirect targets. */
     CompletionStage<Void> refresh() {
-        return clusterQuery.query(RPC_SUBJECT).thenAcceptBoth(floatingAddresses.get(), this::update);
+        return query.askServers(RpcCodec.None.VALUE).thenAcceptBoth(floatingAddresses.get(), this::update);
     }
 
-    private void update(Replies answers, FloatingAddresses floating) {
+    private void update(MemberReplies<List<List<String>>> replies, FloatingAddresses floating) {
+        Map<String, List<List<String>>> answers = replies.byName(presumedToAccept -> {});
         List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
         List<Peer> peers = cluster.status().peers();
         List<RedirectTargetSelector.Target> nearby = new ArrayList<>();
         String site = cluster.sites().siteOf(cluster.self());
         for (Peer peer : cluster.status().servers()) {
-            List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
+            List<List<String>> update = answers.get(peer.uniqueName(peers));
             Integer port = isEligible(peer) ? port(update) : null;
             if (port != null) {
                 int open = update == null ? 0 : Integer.parseInt(update.get(0).get(1));

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,7 +20,9 @@ import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.MemberQuery;
-import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.config.ConfigFile;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
@@ -41,13 +42,15 @@ import org.trestle.runtime.process.ReloadStateFile;
  */
 public final class OptionsCheck implements Subsystem {
     private static final Logger log = LoggerFactory.getLogger(OptionsCheck.class);
-    private static final String SUBJECT = "options";
+    private static final RpcMethod<RpcCodec.None, OptionReport> RPC =
+            new RpcMethod<>("options", RpcCodec.NONE, new RpcCodec<>(OptionReport::encode, OptionReport::decode));
     private static final String ALLOW_NEW = "trestle.cluster.allow-new";
     private static final String THIS_NODE = "this node";
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_QUEUED_TASKS = 32;
 
     private final Cluster cluster;
+    private final RpcEndpoint<RpcCodec.None, OptionReport> query;
     private final Path data;
     private final @Nullable Path file;
     private final Options running;
@@ -67,7 +70,8 @@ public final class OptionsCheck implements Subsystem {
         this.file = file;
         this.running = running;
         this.isWitness = isWitness;
-        cluster.rpc().register(SUBJECT, request -> ownReport().thenApply(OptionReport::encode));
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(_ -> ownReport());
     }
 
     @Override
@@ -118,7 +122,9 @@ public final class OptionsCheck implements Subsystem {
     private CompletableFuture<Reports> reports() {
         return MemberQuery.members(cluster.members())
                 .withoutWaitingForDownMembers()
-                .ask(node -> reportOf(node).toCompletableFuture().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                .ask(node -> query.call(node, RpcCodec.None.VALUE)
+                        .toCompletableFuture()
+                        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
                 .thenApply(replies -> {
                     Reports reports = new Reports(new LinkedHashMap<>(), new ArrayList<>());
                     replies.answers(missing -> reports.silent().add(missing.name())).stream()
@@ -127,12 +133,6 @@ public final class OptionsCheck implements Subsystem {
                     return reports;
                 })
                 .toCompletableFuture();
-    }
-
-    private CompletionStage<OptionReport> reportOf(NodeId member) {
-        return member.equals(cluster.self())
-                ? ownReport()
-                : cluster.rpc().call(member, SUBJECT, new byte[0]).thenApply(OptionReport::decode);
     }
 
     @Override

@@ -9,7 +9,6 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 
@@ -35,7 +34,7 @@ record MemberReplicaHealth(NodeId id, String name, @Nullable StoreHealth health)
         List<ClusterStatus.Peer> peers = cluster.status().peers();
         return peers.stream()
                 .filter(peer -> members.contains(peer.id()))
-                .map(peer -> ClusterQuery.name(peer, peers))
+                .map(peer -> peer.uniqueName(peers))
                 .collect(Collectors.joining(", "));
     }
 

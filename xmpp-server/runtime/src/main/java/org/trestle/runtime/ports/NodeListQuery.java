@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -14,10 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.address.NodeAddress;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.protocol.connector.NodeList;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.ConsoleRequest;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Collects the ports and certificates of all nodes, for packaged call bridges and connectors. Thread-safe. */
@@ -26,13 +30,14 @@ public final class NodeListQuery {
      * A node's first row has its component port, followed by the fingerprints of its certificates. An optional second row has
      * the fingerprint of the cluster's CA.
      */
-    private static final String SUBJECT = "component-port";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("component-port", RpcCodec.NONE, StringRowJsonCodec.ROWS);
 
     private static final int DEFAULT_COMPONENT_PORT = 5223;
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(15);
 
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private volatile boolean listensOnAll;
 
     /**
@@ -45,7 +50,7 @@ public final class NodeListQuery {
 
     public NodeListQuery(Cluster cluster) {
         this.cluster = cluster;
-        this.query = new ClusterQuery(cluster);
+        this.query = new RpcEndpoint<>(cluster, RPC);
     }
 
     /**
@@ -61,14 +66,12 @@ public final class NodeListQuery {
             Supplier<CompletionStage<List<String>>> fingerprints,
             Supplier<@Nullable String> clusterCa) {
         listensOnAll = List.of("0.0.0.0", "::").contains(listen.host());
-        query.register(
-                SUBJECT,
-                parameter -> fingerprints.get().thenApply(values -> {
-                    List<String> first = Stream.concat(Stream.of(String.valueOf(listen.port())), values.stream())
-                            .toList();
-                    String authority = clusterCa.get();
-                    return authority == null ? List.of(first) : List.of(first, List.of(authority));
-                }));
+        query.serve(parameter -> fingerprints.get().thenApply(values -> {
+            List<String> first = Stream.concat(Stream.of(String.valueOf(listen.port())), values.stream())
+                    .toList();
+            String authority = clusterCa.get();
+            return authority == null ? List.of(first) : List.of(first, List.of(authority));
+        }));
         return this;
     }
 
@@ -79,7 +82,8 @@ public final class NodeListQuery {
     }
 
     private CompletionStage<NodeList> query(ClusterStatus status, List<ClusterStatus.Peer> members) {
-        return query.query(SUBJECT).thenApply(replies -> {
+        return query.askServers(RpcCodec.None.VALUE).thenApply(all -> {
+            Map<String, List<List<String>>> replies = all.byName(listedWithoutFingerprints -> {});
             List<List<String>> own = members.stream()
                     .filter(peer -> peer.id().equals(status.self()))
                     .flatMap(peer -> rows(replies, peer, status).stream())
@@ -103,8 +107,8 @@ public final class NodeListQuery {
     }
 
     private static List<List<String>> rows(
-            ClusterQuery.Replies replies, ClusterStatus.Peer peer, ClusterStatus status) {
-        return replies.rows().getOrDefault(ClusterQuery.name(peer, status.peers()), List.of());
+            Map<String, List<List<String>>> replies, ClusterStatus.Peer peer, ClusterStatus status) {
+        return replies.getOrDefault(peer.uniqueName(status.peers()), List.of());
     }
 
     /**

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import org.trestle.cluster.api.RpcCodec;
 import org.trestle.protocol.json.Json;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -15,7 +17,17 @@ import tools.jackson.core.JsonToken;
  */
 public final class StringRowJsonCodec {
 
+    public static final RpcCodec<List<List<String>>> ROWS =
+            new RpcCodec<>(StringRowJsonCodec::encode, StringRowJsonCodec::decode);
+
     private StringRowJsonCodec() {}
+
+    /** Returns the codec of a list that has one row for each element. */
+    public static <T> RpcCodec<List<T>> listOf(Function<T, List<String>> write, Function<List<String>, T> read) {
+        return ROWS.map(
+                list -> list.stream().map(write).toList(),
+                rows -> rows.stream().map(read).toList());
+    }
 
     public static byte[] encode(List<List<String>> rows) {
         return Json.bytes(out -> {

@@ -20,12 +20,15 @@ import org.trestle.base.budget.BoundedMap;
 import org.trestle.base.crypto.Digests;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.feature.turn.ClusterRelayRegistry.KnownRelay;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.pki.Certificates;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -35,13 +38,16 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class ReachabilityReportStore {
     public static final Duration TICKET_LIFETIME = Duration.ofHours(1);
 
-    private static final String EVIDENCE = "reachability.evidence";
-    private static final String TOKEN = "reachability.token";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> EVIDENCE =
+            new RpcMethod<>("reachability.evidence", RpcCodec.NONE, StringRowJsonCodec.ROWS);
+    private static final RpcMethod<String, List<List<String>>> TOKEN =
+            new RpcMethod<>("reachability.token", RpcCodec.TEXT, StringRowJsonCodec.ROWS);
     public static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_TOKENS = 32;
 
     private final Dependencies parts;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> evidenceQuery;
+    private final RpcEndpoint<String, List<List<String>>> tokenAnnouncement;
     private final Map<ReceivedProbeReport.Reporter, StoredReport> reports = new ConcurrentHashMap<>();
 
     /**
@@ -80,9 +86,10 @@ public final class ReachabilityReportStore {
 
     public ReachabilityReportStore(Dependencies parts) {
         this.parts = parts;
-        this.query = new ClusterQuery(parts.cluster());
-        query.register(EVIDENCE, () -> local().rows());
-        query.register(TOKEN, hash -> {
+        this.evidenceQuery = new RpcEndpoint<>(parts.cluster(), EVIDENCE);
+        this.tokenAnnouncement = new RpcEndpoint<>(parts.cluster(), TOKEN);
+        evidenceQuery.serve(() -> local().rows());
+        tokenAnnouncement.serve(hash -> {
             addToken(hash);
             return CompletableFuture.completedFuture(List.of());
         });
@@ -132,12 +139,15 @@ public final class ReachabilityReportStore {
      * out.
      */
     public ClusterEvidence collect() throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(EVIDENCE), QUERY_TIMEOUT);
+        List<String> silent = new ArrayList<>();
+        Map<String, List<List<String>>> replies = Await.done(
+                        evidenceQuery.askServers(RpcCodec.None.VALUE), QUERY_TIMEOUT)
+                .byName(silent::add);
         List<NodeReachabilityObservations> nodes = new ArrayList<>();
-        for (Map.Entry<String, List<List<String>>> reply : replies.rows().entrySet()) {
+        for (Map.Entry<String, List<List<String>>> reply : replies.entrySet()) {
             nodes.add(NodeReachabilityObservations.of(reply.getKey(), reply.getValue()));
         }
-        return new ClusterEvidence(nodes, replies.unresponsive());
+        return new ClusterEvidence(nodes, silent);
     }
 
     /**
@@ -165,7 +175,7 @@ public final class ReachabilityReportStore {
      * timed out.
      */
     public void announceToken(String token) throws ConsoleException {
-        Await.done(query.query(TOKEN, Digests.sha256Hex(token)), QUERY_TIMEOUT);
+        Await.done(tokenAnnouncement.askServers(Digests.sha256Hex(token)), QUERY_TIMEOUT);
     }
 
     private void addToken(String hash) {

@@ -1,7 +1,5 @@
 package org.trestle.feature.trace;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,9 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Stanza;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.endpoint.StanzaTap;
 
@@ -29,8 +30,10 @@ import org.trestle.xmpp.endpoint.StanzaTap;
  */
 public final class StanzaTracer implements StanzaTap.Observer {
     private static final Logger log = LoggerFactory.getLogger(StanzaTracer.class);
-    private static final String POLL = "trace-poll";
-    private static final String FINISH = "trace-finish";
+    private static final RpcMethod<Trace, List<List<String>>> POLL =
+            new RpcMethod<>("trace-poll", Trace.CODEC, StringRowJsonCodec.ROWS);
+    private static final RpcMethod<Trace, List<List<String>>> FINISH =
+            new RpcMethod<>("trace-finish", Trace.CODEC, StringRowJsonCodec.ROWS);
 
     /** The first row of a reply has this word, or the number of stanzas that did not fit. The other rows are stanzas. */
     private static final String BUSY = "busy";
@@ -44,14 +47,13 @@ public final class StanzaTracer implements StanzaTap.Observer {
 
     /** @param peers bare JIDs, and domains of components */
     record Trace(String id, String operator, boolean withBodies, List<String> peers) {
-        String encode() {
-            return new String(
-                    StringRowJsonCodec.encode(List.of(List.of(id, operator, Boolean.toString(withBodies)), peers)),
-                    UTF_8);
+        static final RpcCodec<Trace> CODEC = StringRowJsonCodec.ROWS.map(Trace::rows, Trace::of);
+
+        private List<List<String>> rows() {
+            return List.of(List.of(id, operator, Boolean.toString(withBodies)), peers);
         }
 
-        static Trace decode(String text) {
-            List<List<String>> rows = StringRowJsonCodec.decode(text.getBytes(UTF_8));
+        private static Trace of(List<List<String>> rows) {
             List<String> first = rows.get(0);
             return new Trace(first.get(0), first.get(1), Boolean.parseBoolean(first.get(2)), rows.get(1));
         }
@@ -67,27 +69,31 @@ public final class StanzaTracer implements StanzaTap.Observer {
     record Batch(List<Line> lines, long skipped, List<String> unresponsive, List<String> busy) {}
 
     private final Object lock = new Object();
-    private final ClusterQuery query;
+    private final RpcEndpoint<Trace, List<List<String>>> polls;
+    private final RpcEndpoint<Trace, List<List<String>>> lastPolls;
     private final Timers timers;
     private final Map<String, Recording> recordings = new ConcurrentHashMap<>();
 
     public StanzaTracer(Cluster cluster, Timers timers) {
         this.timers = timers;
-        query = new ClusterQuery(cluster);
-        query.register(POLL, trace -> CompletableFuture.completedFuture(answer(Trace.decode(trace), false)));
-        query.register(FINISH, trace -> CompletableFuture.completedFuture(answer(Trace.decode(trace), true)));
+        polls = new RpcEndpoint<>(cluster, POLL);
+        lastPolls = new RpcEndpoint<>(cluster, FINISH);
+        polls.serve(trace -> CompletableFuture.completedFuture(answer(trace, false)));
+        lastPolls.serve(trace -> CompletableFuture.completedFuture(answer(trace, true)));
     }
 
     /** Returns what all nodes have recorded since the previous poll. The last poll ends the recordings. */
     CompletionStage<Batch> poll(Trace trace, boolean isLast) {
-        return query.query(isLast ? FINISH : POLL, trace.encode()).thenApply(StanzaTracer::merge);
+        return (isLast ? lastPolls : polls).askServers(trace).thenApply(StanzaTracer::merge);
     }
 
-    private static Batch merge(ClusterQuery.Replies replies) {
+    private static Batch merge(MemberReplies<List<List<String>>> replies) {
+        List<String> silent = new ArrayList<>();
         List<Line> lines = new ArrayList<>();
         List<String> busy = new ArrayList<>();
         long skipped = 0;
-        for (Map.Entry<String, List<List<String>>> reply : replies.rows().entrySet()) {
+        for (Map.Entry<String, List<List<String>>> reply :
+                replies.byName(silent::add).entrySet()) {
             String state = reply.getValue().get(0).get(0);
             if (state.equals(BUSY)) {
                 busy.add(reply.getKey());
@@ -100,7 +106,7 @@ public final class StanzaTracer implements StanzaTap.Observer {
                             new Line(Instant.parse(row.get(0)), reply.getKey(), row.get(1), row.get(2), row.get(3))));
         }
         lines.sort(Comparator.comparing(Line::at));
-        return new Batch(lines, skipped, replies.unresponsive(), busy);
+        return new Batch(lines, skipped, silent, busy);
     }
 
     private List<List<String>> answer(Trace trace, boolean isLast) {

@@ -9,17 +9,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
 public final class CertificateUsageCommands {
-    private static final String RPC = "pki.usage";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("pki.usage", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     /** The timeout of the command, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -91,19 +96,14 @@ public final class CertificateUsageCommands {
             .withText(report -> OutputFields.blocks("certificates", CERTIFICATE, "no certificates")
                     .text(report.certificates()));
 
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
 
     /** @param executor builds the replies to other nodes */
-    public CertificateUsageCommands(ClusterQuery query, Supplier<List<CertificateUse>> local, Executor executor) {
-        this.query = query;
-        query.register(
-                RPC,
-                parameter -> CompletableFuture.completedFuture(local)
-                        .thenApplyAsync(
-                                uses -> uses.get().stream()
-                                        .map(CertificateUse::row)
-                                        .toList(),
-                                executor));
+    public CertificateUsageCommands(Cluster cluster, Supplier<List<CertificateUse>> local, Executor executor) {
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(parameter -> CompletableFuture.completedFuture(local)
+                .thenApplyAsync(
+                        uses -> uses.get().stream().map(CertificateUse::row).toList(), executor));
     }
 
     public static List<CommandDefinition<CertificateUsageCommands, ?>> definitions() {
@@ -116,20 +116,20 @@ public final class CertificateUsageCommands {
     }
 
     private UsageReport usage(ConsoleRequest request) throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(RPC), TIMEOUT);
-        replies.unresponsive()
-                .forEach(node -> request.progress(node + " does not respond: its certificates are not shown"));
+        List<String> silent = new ArrayList<>();
+        Map<String, List<List<String>>> replies =
+                Await.done(query.askServers(RpcCodec.None.VALUE), TIMEOUT).byName(silent::add);
+        silent.forEach(node -> request.progress(node + " does not respond: its certificates are not shown"));
         Map<CertificateUse.Details, List<NodeUse>> uses = new LinkedHashMap<>();
-        replies.rows()
-                .forEach((node, rows) -> rows.stream()
-                        .map(CertificateUse::of)
-                        .forEach(use -> uses.computeIfAbsent(use.certificate(), details -> new ArrayList<>())
-                                .add(new NodeUse(node, use))));
+        replies.forEach((node, rows) -> rows.stream()
+                .map(CertificateUse::of)
+                .forEach(use -> uses.computeIfAbsent(use.certificate(), details -> new ArrayList<>())
+                        .add(new NodeUse(node, use))));
         return new UsageReport(
                 uses.entrySet().stream()
                         .map(each -> new UsedCertificate(each.getKey(), each.getValue()))
                         .sorted(Comparator.comparing(each -> each.details().validUntil()))
                         .toList(),
-                replies.unresponsive());
+                silent);
     }
 }

@@ -1,6 +1,5 @@
 package org.trestle.operations.diagnostics.alarms;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -9,13 +8,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 
 /**
  * Caches, for each cluster member, the shell command that starts it, so that an alarm can suggest that command. The
  * members may be installed in different ways, and a member cannot be asked once it is down. Thread-safe.
  */
 public final class MemberStartCommandCache {
-    private static final String SUBJECT = "node.start-command";
+    private static final RpcMethod<RpcCodec.None, String> RPC =
+            new RpcMethod<>("node.start-command", RpcCodec.NONE, RpcCodec.TEXT);
 
     private final Cluster cluster;
     private final String own;
@@ -28,8 +30,7 @@ public final class MemberStartCommandCache {
     public MemberStartCommandCache(Cluster cluster, String own) {
         this.cluster = cluster;
         this.own = own;
-        cluster.rpc()
-                .register(SUBJECT, request -> CompletableFuture.completedFuture(own.getBytes(StandardCharsets.UTF_8)));
+        RPC.serve(cluster.rpc(), _ -> CompletableFuture.completedFuture(own));
     }
 
     /** Requests the start command from each member that has come up since the last call. Does not block. */
@@ -42,9 +43,9 @@ public final class MemberStartCommandCache {
         asked.retainAll(up);
         for (NodeId node : up) {
             if (asked.add(node)) {
-                cluster.rpc().call(node, SUBJECT, new byte[0]).whenComplete((reply, failed) -> {
+                RPC.call(cluster.rpc(), node, RpcCodec.None.VALUE).whenComplete((reply, failed) -> {
                     if (failed == null) {
-                        commands.put(node, new String(reply, StandardCharsets.UTF_8));
+                        commands.put(node, reply);
                     } else {
                         asked.remove(node);
                     }

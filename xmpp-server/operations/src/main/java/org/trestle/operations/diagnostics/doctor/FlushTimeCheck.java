@@ -4,38 +4,43 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.FlushTimes;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 
 /** Shows how long the nodes' disks take to flush the Raft log, and warns of a slow one. Thread-safe. */
 public final class FlushTimeCheck {
-    private static final String SUBJECT = "flush-times";
+    private static final RpcMethod<RpcCodec.None, List<FlushTimes>> RPC = new RpcMethod<>(
+            "flush-times", RpcCodec.NONE, StringRowJsonCodec.listOf(FlushTimeCheck::row, FlushTimeCheck::parse));
     private static final long TIMEOUT_SECONDS = 1;
 
     /** With such flushes on a majority, every message takes a tenth of a second longer. */
     private static final Duration SLOW_FLUSH = Duration.ofMillis(50);
 
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<FlushTimes>> query;
 
     public FlushTimeCheck(Cluster cluster) {
         this.cluster = cluster;
-        query = new ClusterQuery(cluster);
-        query.register(SUBJECT, () -> {
+        query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(() -> {
             FlushTimes own = cluster.flushTimes();
-            return own == null ? List.of() : List.of(row(own));
+            return own == null ? List.of() : List.of(own);
         });
     }
 
     /** Returns a finding for each node that answers, or only for this node if one hangs. Other checks report silent nodes. */
     public List<DiagnosticFinding> ofAllNodes() {
-        return query.query(SUBJECT)
-                .thenApply(FlushTimeCheck::findings)
+        return query.askServers(RpcCodec.None.VALUE)
+                .thenApply(replies -> findings(replies.byName(reportedByOtherChecks -> {})))
                 .toCompletableFuture()
                 .completeOnTimeout(ofThisNode(cluster), TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
@@ -46,9 +51,9 @@ public final class FlushTimeCheck {
         return own == null ? List.of() : List.of(finding("this node", own));
     }
 
-    static List<DiagnosticFinding> findings(ClusterQuery.Replies replies) {
+    static List<DiagnosticFinding> findings(Map<String, List<FlushTimes>> replies) {
         List<DiagnosticFinding> findings = new ArrayList<>();
-        replies.rows().forEach((node, rows) -> rows.forEach(row -> findings.add(finding(node, parse(row)))));
+        replies.forEach((node, times) -> times.forEach(each -> findings.add(finding(node, each))));
         return findings;
     }
 
@@ -59,7 +64,7 @@ public final class FlushTimeCheck {
                 times.trimmedMean().toString());
     }
 
-    private static FlushTimes parse(List<String> row) {
+    static FlushTimes parse(List<String> row) {
         return new FlushTimes(Duration.parse(row.get(0)), Duration.parse(row.get(1)), Duration.parse(row.get(2)));
     }
 

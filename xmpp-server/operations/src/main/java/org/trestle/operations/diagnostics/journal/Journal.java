@@ -27,8 +27,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ListenerRegistration;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.protocol.jid.Jid;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -39,7 +41,8 @@ import org.trestle.xmpp.policy.DrainingNodes;
  */
 public final class Journal implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Journal.class);
-    private static final String SUBJECT = "journal";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("journal", RpcCodec.NONE, StringRowJsonCodec.ROWS);
 
     /** Events come in bursts, so writes are delayed by this long and batched. */
     private static final Duration WRITE_DELAY = Duration.ofSeconds(1);
@@ -55,7 +58,7 @@ public final class Journal implements AutoCloseable {
     private final Cluster cluster;
     private final Timers timers;
     private final Executor files;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final JournalStore store = new JournalStore();
     private final JournalRecorder recorder;
     private final EndedCallsRecorder endedCalls;
@@ -88,12 +91,12 @@ public final class Journal implements AutoCloseable {
         this.cluster = cluster;
         this.timers = timers;
         this.files = files;
-        this.query = new ClusterQuery(cluster);
+        this.query = new RpcEndpoint<>(cluster, RPC);
         ConnectorLeases leases = new ConnectorLeases(cluster, timers);
         this.recorder = new JournalRecorder(
                 cluster, jid -> !leases.poolOf(jid).isEmpty(), names, timers, this::append, store::openLoss);
         this.endedCalls = new EndedCallsRecorder(cluster::self, timers, this::append);
-        query.register(SUBJECT, store::rows);
+        query.serve(store::rows);
         read();
         subscriptions.add(cluster.observe(recorder));
         subscriptions.add(cluster.directory().listen(recorder));
@@ -225,13 +228,14 @@ public final class Journal implements AutoCloseable {
      * the other nodes.
      */
     CompletionStage<Collected> collect() {
-        return query.query(SUBJECT).thenApply(answers -> {
-            for (List<List<String>> rows : answers.rows().values()) {
+        return query.askServers(RpcCodec.None.VALUE).thenApply(answers -> {
+            List<String> silent = new ArrayList<>();
+            for (List<List<String>> rows : answers.byName(silent::add).values()) {
                 if (store.add(rows)) {
                     writeSoon();
                 }
             }
-            return new Collected(store.all(), answers.unresponsive());
+            return new Collected(store.all(), silent);
         });
     }
 

@@ -14,23 +14,36 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.base.time.Timers;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.logs.LogBuffer;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 
 /** Samples the load and the log of this node, and queries those of the other nodes. Thread-safe. */
 public final class ActivityMonitor implements AutoCloseable {
     /** The maximum number of log lines in a result. */
     static final int MAX_LOG_LINES = 200;
 
-    private static final String LOG = "watch.log";
-    private static final String LOAD = "watch.load";
-    private static final String RATES = "watch.rates";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> LOG =
+            new RpcMethod<>("watch.log", RpcCodec.NONE, StringRowJsonCodec.ROWS);
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> LOAD =
+            new RpcMethod<>("watch.load", RpcCodec.NONE, StringRowJsonCodec.ROWS);
+    private static final RpcMethod<Duration, List<List<String>>> RATES = new RpcMethod<>(
+            "watch.rates",
+            RpcCodec.TEXT.map(
+                    length -> Long.toString(length.toSeconds()),
+                    seconds -> Duration.ofSeconds(Long.parseLong(seconds))),
+            StringRowJsonCodec.ROWS);
 
     private static final int MAX_LOG_LINES_PER_NODE = 200;
 
     private final Cluster cluster;
     private final Timers timers;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> logQuery;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> loadQuery;
+    private final RpcEndpoint<Duration, List<List<String>>> ratesQuery;
     private final RoundTripTimes delays = new RoundTripTimes();
     private final CallBridgeNodeLocator bridges;
     private final ActivityHistory samples;
@@ -61,19 +74,18 @@ public final class ActivityMonitor implements AutoCloseable {
         this.bridges = bridges;
         this.logBuffer = logBuffer;
         this.samples = new ActivityHistory(counters::total);
-        this.query = new ClusterQuery(cluster, timers::nanos, delays::add);
-        query.register(
-                LOG,
-                () -> logBuffer.last(MAX_LOG_LINES_PER_NODE).stream()
-                        .map(RecentLogLine::row)
-                        .toList());
-        query.register(LOAD, () -> LoadSnapshot.of(counters, timers.now()).rows());
-        query.register(RATES, seconds -> CompletableFuture.completedFuture(localRates(seconds)));
+        this.logQuery = new RpcEndpoint<>(cluster, LOG);
+        this.loadQuery = new RpcEndpoint<>(cluster, LOAD);
+        this.ratesQuery = new RpcEndpoint<>(cluster, RATES);
+        logQuery.serve(() -> logBuffer.last(MAX_LOG_LINES_PER_NODE).stream()
+                .map(RecentLogLine::row)
+                .toList());
+        loadQuery.serve(() -> LoadSnapshot.of(counters, timers.now()).rows());
+        ratesQuery.serve(length -> CompletableFuture.completedFuture(localRates(length)));
     }
 
-    /** Builds the reply to another node's request for this node's activity during the last {@code seconds}. */
-    private List<List<String>> localRates(String seconds) {
-        Duration length = Duration.ofSeconds(Long.parseLong(seconds));
+    /** Builds the reply to another node's request for this node's activity during the last {@code length}. */
+    private List<List<String>> localRates(Duration length) {
         return ActivityRange.of(samples.all().stream(), length, ActivityHistory.slot(timers.now())).samples().stream()
                 .map(ActivitySample::row)
                 .toList();
@@ -105,21 +117,19 @@ public final class ActivityMonitor implements AutoCloseable {
 
     /** Returns the load of each node, in membership order. */
     CompletionStage<List<NodeLoad>> loads() {
-        return query.query(LOAD).thenApply(answers -> {
-            answers.rows().forEach((node, rows) -> known.put(node, LoadSnapshot.of(rows)));
+        return askServers(loadQuery, RpcCodec.None.VALUE).thenApply(replies -> {
+            Map<String, List<List<String>>> answers = replies.byName(shownWithLastKnownLoad -> {});
+            answers.forEach((node, rows) -> known.put(node, LoadSnapshot.of(rows)));
             List<Peer> members = cluster.status().servers();
             known.keySet()
                     .retainAll(members.stream()
-                            .map(member -> ClusterQuery.name(member, members))
+                            .map(member -> member.uniqueName(members))
                             .toList());
             return members.stream()
                     .map(member -> {
-                        String node = ClusterQuery.name(member, members);
+                        String node = member.uniqueName(members);
                         return new NodeLoad(
-                                member.name(),
-                                answers.rows().containsKey(node),
-                                known.get(node),
-                                delays.to(member.name()));
+                                member.name(), answers.containsKey(node), known.get(node), delays.to(member.name()));
                     })
                     .toList();
         });
@@ -128,10 +138,12 @@ public final class ActivityMonitor implements AutoCloseable {
     /** Returns the summed activity of all nodes during the last {@code length}. */
     CompletionStage<ActivityRange> rates(Duration length, Consumer<List<String>> silentNodes) {
         long now = ActivityHistory.slot(timers.now());
-        return query.query(RATES, Long.toString(length.toSeconds())).thenApply(answers -> {
-            silentNodes.accept(answers.unresponsive());
+        return askServers(ratesQuery, Duration.ofSeconds(length.toSeconds())).thenApply(replies -> {
+            List<String> silent = new ArrayList<>();
+            Map<String, List<List<String>>> answers = replies.byName(silent::add);
+            silentNodes.accept(silent);
             return ActivityRange.of(
-                    answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now);
+                    answers.values().stream().flatMap(List::stream).map(ActivitySample::of), length, now);
         });
     }
 
@@ -140,18 +152,34 @@ public final class ActivityMonitor implements AutoCloseable {
      * and message.
      */
     public CompletionStage<Map<String, List<List<String>>>> logs() {
-        return query.query(LOG).thenApply(answers -> answers.rows());
+        return askServers(logQuery, RpcCodec.None.VALUE).thenApply(replies -> replies.byName(withoutLog -> {}));
     }
 
     /** Returns the log lines of all nodes, the latest first, and passes on the nodes that did not answer. */
     CompletionStage<List<RecentLogLine>> log(Consumer<List<String>> onSilent) {
-        return query.query(LOG).thenApply(answers -> {
-            onSilent.accept(answers.unresponsive());
+        return askServers(logQuery, RpcCodec.None.VALUE).thenApply(replies -> {
+            List<String> silent = new ArrayList<>();
+            Map<String, List<List<String>>> answers = replies.byName(silent::add);
+            onSilent.accept(silent);
             List<RecentLogLine> lines = new ArrayList<>();
-            answers.rows().forEach((node, rows) -> rows.forEach(row -> lines.add(RecentLogLine.of(node, row))));
+            answers.forEach((node, rows) -> rows.forEach(row -> lines.add(RecentLogLine.of(node, row))));
             Collections.reverse(lines); // The stable sort keeps lines with equal timestamps in order.
             lines.sort(Comparator.comparing(RecentLogLine::at).reversed());
             return lines.stream().limit(MAX_LOG_LINES).toList();
+        });
+    }
+
+    /** Asks all servers, and records the round-trip time of each other node that answers. */
+    private <Q, R> CompletionStage<MemberReplies<R>> askServers(RpcEndpoint<Q, R> query, Q request) {
+        List<Peer> members = cluster.status().servers();
+        return query.servers().ask(node -> {
+            long startNanos = timers.nanos();
+            return query.call(node, request).thenApply(reply -> {
+                members.stream()
+                        .filter(member -> member.id().equals(node) && !node.equals(cluster.self()))
+                        .forEach(member -> delays.add(member.name(), Duration.ofNanos(timers.nanos() - startNanos)));
+                return reply;
+            });
         });
     }
 

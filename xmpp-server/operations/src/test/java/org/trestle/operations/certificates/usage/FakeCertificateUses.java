@@ -3,7 +3,6 @@ package org.trestle.operations.certificates.usage;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.runtime.query.ClusterQuery;
 
 /** Two nodes that share one certificate. The second also presents one that expires earlier, for a domain. */
 public final class FakeCertificateUses {
@@ -19,8 +18,8 @@ public final class FakeCertificateUses {
                 "net.crt",
                 details("BB:02", "2026-12-01T00:00:00Z", "example.net"),
                 List.of("the certificate net.crt of the domain example.net expires in 9 days"));
-        new CertificateUsageCommands(new ClusterQuery(second), () -> List.of(node, domain), Runnable::run);
-        return new CertificateUsageCommands(new ClusterQuery(first), () -> List.of(node, relay), Runnable::run);
+        new CertificateUsageCommands(second, () -> List.of(node, domain), Runnable::run);
+        return new CertificateUsageCommands(first, () -> List.of(node, relay), Runnable::run);
     }
 
     private static CertificateUse.Details details(String sha256, String until, String... names) {

@@ -12,13 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.cluster.api.FlushTimes;
 import org.trestle.runtime.console.DiagnosticFinding;
-import org.trestle.runtime.query.ClusterQuery;
 
 final class FlushTimeCheckTest {
     private static DiagnosticFinding finding(String... row) {
-        List<DiagnosticFinding> findings = FlushTimeCheck.findings(
-                new ClusterQuery.Replies(Map.of("node2", List.of(List.of(row))), List.of("node3")));
-        assertEquals(1, findings.size(), "nothing is claimed for the silent node");
+        List<DiagnosticFinding> findings =
+                FlushTimeCheck.findings(Map.of("node2", List.of(FlushTimeCheck.parse(List.of(row)))));
+        assertEquals(1, findings.size());
         return findings.get(0);
     }
 

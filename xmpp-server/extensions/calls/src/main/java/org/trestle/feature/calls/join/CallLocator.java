@@ -14,6 +14,7 @@ import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.MemberView;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.protocol.jid.DomainJid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.xml.Element;
@@ -21,7 +22,11 @@ import org.trestle.runtime.query.StringRowJsonCodec;
 
 /** Finds the call bridge that hosts a call. Each node queries the bridges that are connected to it. Thread-safe. */
 public final class CallLocator {
-    private static final String SUBJECT = "calls";
+    private static final RpcMethod<CallLookupRequest, List<CallLookupResponse>> RPC = new RpcMethod<>(
+            "calls",
+            StringRowJsonCodec.ROWS.map(
+                    request -> List.of(request.row()), rows -> CallLookupRequest.of(rows.getFirst())),
+            StringRowJsonCodec.listOf(CallLookupResponse::row, CallLookupResponse::of));
 
     private final NodeRpc rpc;
     private final Supplier<MemberView> members;
@@ -47,12 +52,7 @@ public final class CallLocator {
         this.rpc = rpc;
         this.members = members;
         this.localBridges = localBridges;
-        rpc.register(
-                SUBJECT,
-                question -> queryLocalBridges(CallLookupRequest.of(
-                                StringRowJsonCodec.decode(question).get(0)))
-                        .thenApply(answers -> StringRowJsonCodec.encode(
-                                answers.stream().map(CallLookupResponse::row).toList())));
+        RPC.serve(rpc, this::queryLocalBridges);
     }
 
     /**
@@ -60,16 +60,11 @@ public final class CallLocator {
      * stage never fails: a missing response is included as {@code SILENT}.
      */
     CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
-        byte[] payload = StringRowJsonCodec.encode(List.of(question.row()));
+
         MemberView now = members.get();
         return MemberQuery.servers(now)
                 .withoutWaitingForDownMembers()
-                .ask(node -> node.equals(now.self())
-                        ? queryLocalBridges(question)
-                        : rpc.call(node, SUBJECT, payload)
-                                .thenApply(rows -> StringRowJsonCodec.decode(rows).stream()
-                                        .map(CallLookupResponse::of)
-                                        .toList()))
+                .ask(node -> node.equals(now.self()) ? queryLocalBridges(question) : RPC.call(rpc, node, question))
                 .thenApply(replies -> replies.map(MemberReplies.Answer::value, CallLocator::insteadOfAnswer).stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparing(CallLookupResponse::kind))

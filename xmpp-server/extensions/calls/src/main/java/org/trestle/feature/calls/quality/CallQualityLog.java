@@ -16,6 +16,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberReplies;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 
 /**
  * Keeps the quality reports of this node's clients in memory, as one record per call and account, and serves them to the
@@ -29,7 +31,8 @@ public final class CallQualityLog {
 
     static final Duration RETENTION = Duration.ofHours(24);
 
-    private static final String SUBJECT = "call-quality";
+    private static final RpcMethod<RpcCodec.None, List<ParticipantQuality>> RPC = new RpcMethod<>(
+            "call-quality", RpcCodec.NONE, new RpcCodec<>(CallQualityLog::encode, CallQualityLog::decode));
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final InstantSource clock;
@@ -47,7 +50,7 @@ public final class CallQualityLog {
 
     public CallQualityLog(NodeRpc rpc, InstantSource clock) {
         this.clock = clock;
-        rpc.register(SUBJECT, request -> CompletableFuture.completedFuture(encode(recent())));
+        RPC.serve(rpc, _ -> CompletableFuture.completedFuture(recent()));
     }
 
     public void add(ParticipantQuality.Participant sender, QualityReport report) {
@@ -86,7 +89,7 @@ public final class CallQualityLog {
     /** Asks every node for its records, and merges those of a participant who has moved between nodes. */
     public static CompletionStage<Collected> collect(Cluster cluster) {
         return MemberQuery.servers(cluster.members())
-                .call(cluster.rpc(), SUBJECT, new byte[0], CallQualityLog::decode)
+                .call(cluster.rpc(), RPC, RpcCodec.None.VALUE)
                 .thenApply(CallQualityLog::merge);
     }
 

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeStatusReport;
 import org.trestle.feature.edge.EdgeRecord;
@@ -24,7 +27,7 @@ import org.trestle.feature.edge.link.EdgeLinks;
 import org.trestle.feature.edge.link.LinkFailure;
 import org.trestle.feature.edge.link.LinkState;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.probe.AllocationProbe;
@@ -36,12 +39,13 @@ import org.trestle.turn.probe.ProbeTarget;
  * answers other nodes' queries for the state of those links. Thread-safe.
  */
 public final class EdgeAdminClient implements EdgeAdminOperations {
-    private static final String SUBJECT = "edge-links";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("edge-links", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
     private static final int COLUMNS = 8;
 
     private final EdgeLinks links;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final Function<EdgeRecord, @Nullable IssuedCredentials> probeCredentials;
     private final AllocationProbe probe = new AllocationProbe(new SecureRandom());
 
@@ -50,8 +54,8 @@ public final class EdgeAdminClient implements EdgeAdminOperations {
             Cluster cluster, EdgeLinks links, Function<EdgeRecord, @Nullable IssuedCredentials> probeCredentials) {
         this.probeCredentials = probeCredentials;
         this.links = links;
-        this.query = new ClusterQuery(cluster);
-        query.register(SUBJECT, () -> links.states().stream().map(this::row).toList());
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(() -> links.states().stream().map(this::row).toList());
     }
 
     @Override
@@ -99,21 +103,23 @@ public final class EdgeAdminClient implements EdgeAdminOperations {
         if (reports.isEmpty()) {
             return new AllEdgesStatus(List.of(), List.of());
         }
-        ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), Await.CHANGE_TIMEOUT);
+        List<String> silent = new ArrayList<>();
+        Map<String, List<List<String>>> replies = Await.done(
+                        query.askServers(RpcCodec.None.VALUE), Await.CHANGE_TIMEOUT)
+                .byName(silent::add);
         List<EdgeStatusSnapshot> edges = new ArrayList<>();
         for (LinkState link : links.states()) {
             String name = link.edge().name();
             List<Tunnel> tunnels = new ArrayList<>();
-            replies.rows()
-                    .forEach((node, rows) -> rows.stream()
-                            .filter(row -> row.size() >= COLUMNS && row.get(0).equals(name))
-                            .forEach(row -> tunnels.add(tunnel(node, row))));
+            replies.forEach((node, rows) -> rows.stream()
+                    .filter(row -> row.size() >= COLUMNS && row.get(0).equals(name))
+                    .forEach(row -> tunnels.add(tunnel(node, row))));
             CompletionStage<Optional<EdgeStatusReport>> report =
                     reports.getOrDefault(name, CompletableFuture.completedFuture(Optional.empty()));
             edges.add(new EdgeStatusSnapshot(
                     link, tunnels, Await.done(report, Await.CHANGE_TIMEOUT).orElse(null)));
         }
-        return new AllEdgesStatus(edges, replies.unresponsive());
+        return new AllEdgesStatus(edges, silent);
     }
 
     private CompletionStage<Optional<EdgeStatusReport>> report(String edge) {

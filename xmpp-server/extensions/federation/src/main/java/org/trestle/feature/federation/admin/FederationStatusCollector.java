@@ -11,19 +11,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.feature.federation.FederationAdminOperations;
 import org.trestle.feature.federation.FederationStatus;
 import org.trestle.feature.federation.connect.ConnectionStepResult;
 import org.trestle.feature.federation.link.LinkStatus;
 import org.trestle.feature.federation.policy.DomainPair;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.endpoint.Backlog;
 
 /** Collects the state of federation from all nodes. */
 final class FederationStatusCollector {
-    private static final String SUBJECT = "federation-status";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("federation-status", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final String LINK = "link";
     private static final String REFUSAL = "refusal";
@@ -77,11 +81,11 @@ final class FederationStatusCollector {
     /** The federation status of all nodes that answered. {@code silent} names the nodes that did not answer. */
     record Report(List<Link> links, List<Refusal> refusals, List<String> portFailures, List<String> silent) {}
 
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
 
     FederationStatusCollector(Cluster cluster, Supplier<@Nullable FederationAdminOperations> local) {
-        this.query = new ClusterQuery(cluster);
-        query.register(SUBJECT, ignored -> {
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(ignored -> {
             FederationAdminOperations federation = local.get();
             return federation == null
                     ? CompletableFuture.completedFuture(List.of())
@@ -147,9 +151,10 @@ final class FederationStatusCollector {
 
     /** Queries the federation status of all nodes. Blocks for a few seconds if a node does not answer. */
     Report query() throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), TIMEOUT);
-        Report report = new Report(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), replies.unresponsive());
-        replies.rows()
+
+        Report report = new Report(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        Await.done(query.askServers(RpcCodec.None.VALUE), TIMEOUT)
+                .byName(report.silent()::add)
                 .forEach((node, rows) -> rows.forEach(row -> {
                     switch (row.get(0)) {
                         case LINK -> report.links().add(Link.of(node, row));

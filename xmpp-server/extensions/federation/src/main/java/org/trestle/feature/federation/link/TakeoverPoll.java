@@ -8,6 +8,8 @@ import java.util.concurrent.Executor;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.feature.federation.policy.DomainPair;
 
 /**
@@ -15,11 +17,33 @@ import org.trestle.feature.federation.policy.DomainPair;
  * replicas, so a node that has a better one must take the link instead. Thread-safe.
  */
 final class TakeoverPoll {
-    private static final String SUBJECT = "federation-takeover";
+    private static final RpcMethod<Poll, Boolean> RPC = new RpcMethod<>(
+            "federation-takeover",
+            new RpcCodec<>(Poll::encode, Poll::decode),
+            new RpcCodec<>(
+                    objects -> new byte[] {(byte) (objects ? 1 : 0)}, reply -> reply.length == 1 && reply[0] == 1));
 
     /** See {@link LinkOwnership#overrules}. */
     interface Voter {
         boolean overrules(DomainPair pair, long version, int rank);
+    }
+
+    private record Poll(DomainPair pair, long version, int rank) {
+        byte[] encode() {
+            byte[] key = pair.key().getBytes(StandardCharsets.UTF_8);
+            return ByteBuffer.allocate(Long.BYTES + 1 + key.length)
+                    .putLong(version)
+                    .put((byte) rank)
+                    .put(key)
+                    .array();
+        }
+
+        static Poll decode(byte[] request) {
+            ByteBuffer in = ByteBuffer.wrap(request);
+            long version = in.getLong();
+            int rank = in.get();
+            return new Poll(DomainPair.ofKey(StandardCharsets.UTF_8.decode(in).toString()), version, rank);
+        }
     }
 
     private final Cluster cluster;
@@ -30,28 +54,17 @@ final class TakeoverPoll {
 
     /** Answers the polls of other nodes on {@code loop}. */
     void serve(Voter voter, Executor loop) {
-        cluster.rpc().register(SUBJECT, request -> CompletableFuture.supplyAsync(() -> answer(voter, request), loop));
-    }
-
-    private static byte[] answer(Voter voter, byte[] request) {
-        ByteBuffer in = ByteBuffer.wrap(request);
-        long version = in.getLong();
-        int rank = in.get();
-        DomainPair pair = DomainPair.ofKey(StandardCharsets.UTF_8.decode(in).toString());
-        return new byte[] {(byte) (voter.overrules(pair, version, rank) ? 1 : 0)};
+        RPC.serve(
+                cluster.rpc(),
+                poll -> CompletableFuture.supplyAsync(
+                        () -> voter.overrules(poll.pair(), poll.version(), poll.rank()), loop));
     }
 
     /** Returns whether any node objects. One that is unreachable or does not know the request does not. Never fails. */
     CompletionStage<Boolean> isOverruled(DomainPair pair, long version, LinkReplica.Rank rank) {
-        byte[] key = pair.key().getBytes(StandardCharsets.UTF_8);
-        byte[] request = ByteBuffer.allocate(Long.BYTES + 1 + key.length)
-                .putLong(version)
-                .put((byte) rank.code)
-                .put(key)
-                .array();
         return MemberQuery.otherServers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .call(cluster.rpc(), SUBJECT, request, reply -> reply.length == 1 && reply[0] == 1)
+                .call(cluster.rpc(), RPC, new Poll(pair, version, rank.code))
                 .thenApply(replies -> replies.map(MemberReplies.Answer::value, missing -> false)
                         .contains(true));
     }
