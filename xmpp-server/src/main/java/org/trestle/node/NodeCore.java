@@ -68,7 +68,6 @@ import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.ports.NodeListQuery;
 import org.trestle.runtime.process.ReverseOrderCloser;
 import org.trestle.runtime.process.StartException;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.replica.StoreHealth;
 
@@ -147,7 +146,6 @@ final class NodeCore {
         ownFiles = new NodeSettingsAndKeyFiles(config, options.turn().tls(), runtime.files, optionsCheck);
         backups = new BackupCreator(
                 cluster,
-                new ClusterQuery(cluster),
                 new BackupRules(context.capabilities()),
                 ownFiles,
                 services.changes::current,
@@ -318,6 +316,6 @@ final class NodeCore {
                 timers::now));
         KnownSecrets secrets = new KnownSecrets(access.callBridges, context.hooks()::secrets);
         return new SupportCommands.Dependencies(
-                new ClusterQuery(cluster), monitoring.watch, info, secrets, access.callBridges, timers::now);
+                cluster, monitoring.watch, info, secrets, access.callBridges, timers::now);
     }
 }

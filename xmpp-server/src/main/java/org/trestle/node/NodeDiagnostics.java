@@ -22,7 +22,6 @@ import org.trestle.operations.dns.DnsCommands;
 import org.trestle.operations.dns.LinkHostResolver;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
 import org.trestle.runtime.config.NodeConfig;
-import org.trestle.runtime.query.ClusterQuery;
 
 /**
  * Builds the on-demand diagnostics (DNS, call bridge and port probes, host checks) and owns their thread pool. Other
@@ -50,7 +49,7 @@ final class NodeDiagnostics implements AutoCloseable {
         Cluster cluster = runtime.cluster;
         ClusterWideSettingsStore settings = runtime.settings;
         DnsResolver resolver = services.resolver;
-        ClusterQuery clusterQuery = new ClusterQuery(cluster);
+
         boolean hasProxies = !options.web().proxies().isEmpty()
                 || !options.web().balancers().networks().isEmpty()
                 || !options.xmpp().clientProxies().networks().isEmpty();
@@ -77,7 +76,7 @@ final class NodeDiagnostics implements AutoCloseable {
                         threads));
         services.keys.onReload(links::refresh);
         links.refresh();
-        DnsCheck check = new DnsCheck(topologySource, resolver, links, clusterQuery, threads);
+        DnsCheck check = new DnsCheck(topologySource, resolver, links, cluster, threads);
         this.dns = new DnsCommands.Dependencies(
                 services.changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
@@ -87,12 +86,10 @@ final class NodeDiagnostics implements AutoCloseable {
                 services.journal,
                 resolvedRefusals,
                 resolver,
-                clusterQuery,
                 config.node().componentPort(),
                 threads));
         this.portProbe = new PortProbe(new PortProbe.Parts(
                 cluster,
-                clusterQuery,
                 resolver,
                 config.node().componentPort(),
                 config.node().sharedPort(),

@@ -31,7 +31,7 @@ import org.trestle.operations.backup.schedule.BackupScheduleCommands;
 import org.trestle.operations.backup.schedule.BackupScheduler;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 
 /** Scheduled backups of two members that share a directory, with a clock that the test advances. */
 @Tag("slow")
@@ -184,7 +184,11 @@ final class BackupScheduleTest {
 
     /** Makes the first member answer as if it had a directory of its own, which has every file or none. */
     private void giveFirstNodeItsOwnDisk(String answer) {
-        new ClusterQuery(nodes.get(0)).register("backup-file", () -> List.of(List.of(answer)));
+        nodes.get(0)
+                .rpc()
+                .register(
+                        "backup-file",
+                        file -> CompletableFuture.completedFuture(StringRowJsonCodec.encode(List.of(List.of(answer)))));
     }
 
     private void deleteBackups() throws IOException {

@@ -39,7 +39,7 @@ final class FakeBridgeInstances {
                         "192.0.2.1",
                         new Disconnect(Instant.parse("2026-11-21T15:30:00Z"), "the peer sent\nbad-format"))
                 .encode();
-        cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
+        cluster.rpc().register(BridgeMeasurement.RPC.subject(), address -> CompletableFuture.completedFuture(measured));
         ComponentTraffic traffic = new ComponentTraffic(DOMAIN, List.of(), new SimpleMeterRegistry());
         for (int millis : List.of(10, 12, 3000)) {
             traffic.onWritten();
@@ -51,7 +51,7 @@ final class FakeBridgeInstances {
         traffic.onReturned(false, "not-connected");
         cluster.rpc()
                 .register(
-                        TrafficSummary.SUBJECT,
+                        TrafficSummary.RPC.subject(),
                         address -> CompletableFuture.completedFuture(
                                 traffic.summary().encode()));
         connect(1, 2);

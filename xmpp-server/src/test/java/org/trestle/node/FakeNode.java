@@ -175,7 +175,6 @@ import org.trestle.runtime.pki.CertificateValidator;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.ports.NodeListQuery;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
@@ -278,12 +277,8 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         online("cb1.example.com", ConnectedPeerInfo.Role.ACTIVE, "10.61.7.20"),
                         online("alice@example.com/phone\u202e", ConnectedPeerInfo.Role.SESSION, "10.61.7.8")));
         for (NodeRpc node : List.of(questions, second)) {
-            node.register(
-                    ConnectorNote.SUBJECT,
-                    request -> CompletableFuture.completedFuture(ConnectorNote.encode(List.of())));
-            node.register(
-                    RecipientBacklog.SUBJECT,
-                    request -> CompletableFuture.completedFuture(RecipientBacklog.encode(List.of())));
+            ConnectorNote.RPC.serve(node, request -> CompletableFuture.completedFuture(List.of()));
+            RecipientBacklog.RPC.serve(node, request -> CompletableFuture.completedFuture(List.of()));
         }
         watch(second);
         watch = watch(questions);
@@ -338,7 +333,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
     private BackupCreator snapshots(NodeRpc node) {
         return new BackupCreator(
                 clusterOf(node),
-                new ClusterQuery(clusterOf(node)),
                 new BackupRules(Capabilities.declarations()),
                 nodeFiles,
                 this::state,
@@ -365,7 +359,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
                         new LoginJournal(Runnable::run, System::currentTimeMillis, UserEventListener.NONE),
                         new BridgeLoginRecoveryTracker(callBridges, directory, Instant::now),
                         zones.resolver(() -> changes.current().dns()),
-                        new ClusterQuery(cluster),
                         5223,
                         Runnable::run),
                 host -> certified.test(host));
@@ -376,7 +369,6 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
         return FakeProbe.portProbe(
                 new PortProbe.Parts(
                         cluster,
-                        new ClusterQuery(cluster),
                         zones.resolver(() -> changes.current().dns()),
                         5223,
                         0,
@@ -713,7 +705,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
 
     SupportCommands.Dependencies support(Path data) {
         return new SupportCommands.Dependencies(
-                new ClusterQuery(cluster()),
+                cluster(),
                 watch,
                 new NodeInfoCollector(new NodeInfoCollector.Dependencies(
                         Map.of("trestle.turn.users", "(not shown)"),

@@ -52,10 +52,10 @@ final class FakePool {
     /** Connects the instances. The second and third share a host, and the third gets the calls that the first must move. */
     void start() {
         byte[] measured = new BridgeMeasurement(0, 12L, "192.0.2.1", null).encode();
-        cluster.rpc().register(BridgeMeasurement.SUBJECT, address -> CompletableFuture.completedFuture(measured));
+        cluster.rpc().register(BridgeMeasurement.RPC.subject(), address -> CompletableFuture.completedFuture(measured));
         cluster.rpc()
                 .register(
-                        TrafficSummary.SUBJECT,
+                        TrafficSummary.RPC.subject(),
                         address -> CompletableFuture.completedFuture(TrafficSummary.NONE.encode()));
         connect("media1", "192.0.2.1");
         connect("media2", "192.0.2.2");
@@ -102,7 +102,7 @@ final class FakePool {
         Backlog backlog = new Backlog(2100, 4_300_000, Duration.ofSeconds(35));
         byte[] reply = RecipientBacklog.encode(List.of(new RecipientBacklog(
                 RecipientBacklog.Kind.COMPONENT, DOMAIN, backlog, backlog, Map.of(instance, backlog), true)));
-        cluster.rpc().register(RecipientBacklog.SUBJECT, request -> CompletableFuture.completedFuture(reply));
+        cluster.rpc().register(RecipientBacklog.RPC.subject(), request -> CompletableFuture.completedFuture(reply));
     }
 
     /** Adds a clone of media1, an instance whose program is starting, and refusals, of which that of media1 is outdated. */
@@ -120,7 +120,7 @@ final class FakePool {
                 refusal(DOMAIN, "media1", "192.0.2.1", "the secret is wrong"),
                 refusal(DOMAIN, "media5", "192.0.2.5", "the secret is wrong"),
                 refusal("cb9.example.com", "media6", "192.0.2.6", "no call bridge is named\ncb9")));
-        cluster.rpc().register(ConnectorNote.SUBJECT, request -> CompletableFuture.completedFuture(reply));
+        cluster.rpc().register(ConnectorNote.RPC.subject(), request -> CompletableFuture.completedFuture(reply));
     }
 
     private ConnectorNote refusal(String address, String instance, String host, String reason) {

@@ -59,12 +59,6 @@ public final class MemberQuery {
         return new MemberQuery(view, selected, false);
     }
 
-    /** Like {@link #ask}, for an RPC that is the same for all members. */
-    public <T> CompletionStage<MemberReplies<T>> call(
-            NodeRpc rpc, String subject, byte[] request, Function<byte[], T> decoder) {
-        return ask(node -> rpc.call(node, subject, request).thenApply(decoder));
-    }
-
     /** Like {@link #ask}, for a request that is the same for all members. */
     public <Q, R> CompletionStage<MemberReplies<R>> call(NodeRpc rpc, RpcMethod<Q, R> method, Q request) {
         return ask(node -> method.call(rpc, node, request));

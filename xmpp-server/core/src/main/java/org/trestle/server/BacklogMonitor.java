@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.base.budget.Priority;
+import org.trestle.cluster.api.RpcCodec;
 import org.trestle.server.RecipientBacklog.Kind;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -124,9 +126,9 @@ final class BacklogMonitor {
         return byAddress.values();
     }
 
-    /** Answers the RPC {@link RecipientBacklog#SUBJECT}. */
-    CompletionStage<byte[]> answer(byte[] request) {
-        return CompletableFuture.completedFuture(RecipientBacklog.encode(
-                all().stream().filter(each -> each.kind().isService()).toList()));
+    /** Answers the RPC {@link RecipientBacklog#RPC}. */
+    CompletionStage<List<RecipientBacklog>> answer(RpcCodec.None request) {
+        return CompletableFuture.completedFuture(
+                all().stream().filter(each -> each.kind().isService()).toList());
     }
 }

@@ -1,7 +1,5 @@
 package org.trestle.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -30,15 +28,14 @@ record BridgeMeasurementHandler(
         ComponentIqRequester requests,
         Function<String, @Nullable Disconnect> lastDisconnects,
         Timers timers) {
-    CompletionStage<byte[]> answer(byte[] request) {
-        Jid address = Jid.of(new String(request, UTF_8));
+    CompletionStage<BridgeMeasurement> answer(String request) {
+        Jid address = Jid.of(request);
         Endpoint receiver = receiver(address);
         CompletionStage<BridgeMeasurement> pinged =
                 receiver == null ? CompletableFuture.completedFuture(BridgeMeasurement.NONE) : ping(receiver);
         return pinged.thenCompose(measured -> backlog(address, receiver)
                 .thenApply(stanzas -> measured.plus(
-                                new BridgeMeasurement(stanzas, null, null, lastDisconnects.apply(address.toString())))
-                        .encode()));
+                        new BridgeMeasurement(stanzas, null, null, lastDisconnects.apply(address.toString())))));
     }
 
     private @Nullable Endpoint receiver(Jid address) {

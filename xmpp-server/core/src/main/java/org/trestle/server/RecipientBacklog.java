@@ -12,6 +12,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.trestle.base.io.VersionedEncoding;
 import org.trestle.base.text.TerminalEscaper;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.xmpp.endpoint.Backlog;
 import org.trestle.xmpp.policy.MemoryLimits;
 
@@ -31,8 +33,9 @@ public record RecipientBacklog(
         Backlog inConnections,
         Map<String, Backlog> ofInstances,
         boolean isLasting) {
-    /** The subject of the RPC that returns a node's backlogs for components and service accounts. */
-    public static final String SUBJECT = "service-backlogs";
+    /** The RPC that returns a node's backlogs for components and service accounts. */
+    public static final RpcMethod<RpcCodec.None, List<RecipientBacklog>> RPC = new RpcMethod<>(
+            "service-backlogs", RpcCodec.NONE, new RpcCodec<>(RecipientBacklog::encode, RecipientBacklog::decode));
 
     private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
     private static final int MAX_SHOWN_ADDRESS_CHARS = 255;

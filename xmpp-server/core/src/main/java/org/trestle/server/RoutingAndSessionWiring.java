@@ -323,26 +323,22 @@ final class RoutingAndSessionWiring {
                 poolRouter,
                 finalInput,
                 features.privileges()::connected);
-        cluster.rpc()
-                .register(
-                        BridgeMeasurement.SUBJECT,
-                        new BridgeMeasurementHandler(
+        BridgeMeasurement.RPC.serve(
+                cluster.rpc(),
+                new BridgeMeasurementHandler(
                                 directory,
                                 endpoints,
                                 router.componentDelivery(),
                                 requests,
                                 components::lastDisconnect,
                                 timers)::answer);
-        cluster.rpc()
-                .register(
-                        ConnectorNote.SUBJECT,
-                        request -> CompletableFuture.completedFuture(
-                                ConnectorNote.encode(components.notes().all())));
+        ConnectorNote.RPC.serve(
+                cluster.rpc(),
+                request -> CompletableFuture.completedFuture(components.notes().all()));
         SecretUse.RPC.serve(cluster.rpc(), components.secretUses()::answer);
-        cluster.rpc()
-                .register(TrafficSummary.SUBJECT, router.componentDelivery().traffic()::answer);
+        TrafficSummary.RPC.serve(cluster.rpc(), router.componentDelivery().traffic()::answer);
         backlogs = new BacklogMonitor(timers.nanos());
-        cluster.rpc().register(RecipientBacklog.SUBJECT, backlogs::answer);
+        RecipientBacklog.RPC.serve(cluster.rpc(), backlogs::answer);
         drainer = new StreamDrainer(
                 cluster,
                 timers,

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.RpcCodec;
 import org.trestle.protocol.connector.ConnectorProtocol;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Message;
@@ -118,8 +119,8 @@ final class BacklogMonitorTest {
         pass(4);
         assertEquals(List.of("the component cb1.trestle.test"), names(0));
         assertEquals(2, lasting(0).get(0).total().stanzas());
-        RecipientBacklog whole = RecipientBacklog.decode(await(
-                        cluster.node(0).rpc().call(cluster.node(1).self(), RecipientBacklog.SUBJECT, new byte[0])))
+        RecipientBacklog whole = await(RecipientBacklog.RPC.call(
+                        cluster.node(0).rpc(), cluster.node(1).self(), RpcCodec.None.VALUE))
                 .get(0)
                 .plus(lasting(0).get(0));
         assertEquals("3 stanzas (70 KiB, up to 12 s old)", whole.total().describe());
@@ -183,9 +184,7 @@ final class BacklogMonitorTest {
                 List.of(
                         "INFO the client \"bob@trestle.test/b\" has a lasting backlog on this node: 3 stanzas (206 KiB, up to 10 s old)"),
                 logged());
-        assertEquals(
-                List.of(),
-                RecipientBacklog.decode(await(cluster.node(1).core.backlogs().answer(new byte[0]))));
+        assertEquals(List.of(), await(cluster.node(1).core.backlogs().answer(RpcCodec.None.VALUE)));
     }
 
     @Test

@@ -78,7 +78,6 @@ import org.trestle.runtime.pki.CertificateValidator;
 import org.trestle.runtime.pki.PkiDirectory;
 import org.trestle.runtime.pki.PkiFileResolver;
 import org.trestle.runtime.process.ReverseOrderCloser;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.relay.TurnConfig;
 import org.trestle.runtime.relay.TurnOptions;
 import org.trestle.runtime.settings.LocalNodeSettings;
@@ -225,13 +224,7 @@ final class NodeWithoutExtensions implements AutoCloseable {
         NodeSettingsAndKeyFiles ownFiles = new NodeSettingsAndKeyFiles(
                 config, turnConfig.tls(), files, new OptionsCheck(cluster, data, null, options, false));
         BackupCreator backups = new BackupCreator(
-                cluster,
-                new ClusterQuery(cluster),
-                new BackupRules(CAPABILITIES),
-                ownFiles,
-                changes::current,
-                changes::submit,
-                timers::now);
+                cluster, new BackupRules(CAPABILITIES), ownFiles, changes::current, changes::submit, timers::now);
         backups.add(new StoreBackup(cluster, store, List.of()));
 
         NodeContext node = new NodeContext(

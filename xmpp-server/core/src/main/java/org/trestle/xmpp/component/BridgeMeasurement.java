@@ -3,6 +3,8 @@ package org.trestle.xmpp.component;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 
 /**
  * What one node, or the whole cluster, has measured for a component or a service account's session.
@@ -17,8 +19,9 @@ public record BridgeMeasurement(
         @Nullable Long responseMillis,
         @Nullable String host,
         @Nullable Disconnect lastDisconnect) {
-    /** The subject of the RPC, whose request is the address. */
-    public static final String SUBJECT = "bridge-measurement";
+    /** The RPC, whose request is the address. */
+    public static final RpcMethod<String, BridgeMeasurement> RPC = new RpcMethod<>(
+            "bridge-measurement", RpcCodec.TEXT, new RpcCodec<>(BridgeMeasurement::encode, BridgeMeasurement::decode));
 
     public static final BridgeMeasurement NONE = new BridgeMeasurement(0, null, null, null);
 

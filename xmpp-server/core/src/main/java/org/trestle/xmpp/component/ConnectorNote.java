@@ -4,6 +4,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 
 /**
  * What one node knows about a component's program or connector beyond the leases.
@@ -12,8 +14,9 @@ import org.trestle.base.io.VersionedEncoding;
  * @param reason one line for the operator
  */
 public record ConnectorNote(Kind kind, String address, String instance, String host, Instant at, String reason) {
-    /** The subject of the RPC that returns a node's notes. */
-    public static final String SUBJECT = "connector-notes";
+    /** The RPC that returns a node's notes. */
+    public static final RpcMethod<RpcCodec.None, List<ConnectorNote>> RPC = new RpcMethod<>(
+            "connector-notes", RpcCodec.NONE, new RpcCodec<>(ConnectorNote::encode, ConnectorNote::decode));
 
     private static final VersionedEncoding ENCODING = new VersionedEncoding(1);
 

@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.trestle.base.io.VersionedEncoding;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 
 /**
  * What one node, or the whole cluster, has counted for a component.
@@ -19,8 +21,9 @@ public record TrafficSummary(
         Map<String, Long> returned,
         Map<String, Long> returnedToBridge,
         ResponseTimes iqs) {
-    /** The subject of the RPC, whose request is the component's domain. */
-    public static final String SUBJECT = "component-traffic";
+    /** The RPC, whose request is the component's domain. */
+    public static final RpcMethod<String, TrafficSummary> RPC = new RpcMethod<>(
+            "component-traffic", RpcCodec.TEXT, new RpcCodec<>(TrafficSummary::encode, TrafficSummary::decode));
 
     public static final TrafficSummary NONE = new TrafficSummary(0, 0, Map.of(), Map.of(), ResponseTimes.NONE);
 

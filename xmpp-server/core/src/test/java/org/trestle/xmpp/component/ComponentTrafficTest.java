@@ -45,7 +45,10 @@ final class ComponentTrafficTest {
         TrafficSummary sum = TrafficSummary.NONE;
         for (TestCluster.Node node : cluster.nodes) {
             sum = sum.plus(TrafficSummary.decode(TestCluster.await(node.rpc()
-                    .call(node.self(), TrafficSummary.SUBJECT, BRIDGE.domain().getBytes(UTF_8)))));
+                    .call(
+                            node.self(),
+                            TrafficSummary.RPC.subject(),
+                            BRIDGE.domain().getBytes(UTF_8)))));
         }
         return sum;
     }

@@ -13,8 +13,12 @@ import java.util.function.Consumer;
 import org.trestle.admin.alarm.AlarmTracker.ActiveAlarm;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -22,7 +26,8 @@ import org.trestle.runtime.shell.ConsoleException;
  * one node. Thread-safe.
  */
 public final class AlarmCollector {
-    private static final String SUBJECT = "alarms";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("alarms", RpcCodec.NONE, StringRowJsonCodec.ROWS);
 
     /**
      * The timeout for collecting the alarms of all nodes. It must be longer than the timeout for querying one node, and
@@ -32,7 +37,7 @@ public final class AlarmCollector {
 
     private final AlarmTracker own;
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
 
     /**
      * An alarm and the node that reports it.
@@ -53,9 +58,8 @@ public final class AlarmCollector {
     public AlarmCollector(AlarmTracker own, Cluster cluster) {
         this.own = own;
         this.cluster = cluster;
-        this.query = new ClusterQuery(cluster);
-        query.register(
-                SUBJECT, () -> own.active().stream().map(AlarmCollector::row).toList());
+        this.query = new RpcEndpoint<>(cluster, RPC);
+        query.serve(() -> own.active().stream().map(AlarmCollector::row).toList());
     }
 
     public AlarmTracker own() {
@@ -75,13 +79,15 @@ public final class AlarmCollector {
 
     /** Asks all nodes for their alarms, without blocking. */
     public Pending request() {
-        CompletionStage<ClusterQuery.Replies> asked = query.query(SUBJECT);
+        CompletionStage<MemberReplies<List<List<String>>>> asked = query.askServers(RpcCodec.None.VALUE);
         return onSilent -> {
-            ClusterQuery.Replies replies = Await.done(asked, QUERY_TIMEOUT);
-            if (!replies.unresponsive().isEmpty()) {
-                onSilent.accept(replies.unresponsive());
+            List<String> silent = new ArrayList<>();
+            Map<String, List<List<String>>> rows =
+                    Await.done(asked, QUERY_TIMEOUT).byName(silent::add);
+            if (!silent.isEmpty()) {
+                onSilent.accept(silent);
             }
-            return merged(replies.rows());
+            return merged(rows);
         };
     }
 
@@ -89,7 +95,7 @@ public final class AlarmCollector {
         List<Peer> peers = cluster.status().servers();
         String self = peers.stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
-                .map(peer -> ClusterQuery.name(peer, peers))
+                .map(peer -> peer.uniqueName(peers))
                 .findFirst()
                 .orElse("");
         List<ReportedAlarm> all = new ArrayList<>();

@@ -22,13 +22,16 @@ import java.util.function.Supplier;
 import org.trestle.admin.capability.BackupSection;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.cluster.api.StateOnDisk;
 import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandFileResult;
 import org.trestle.runtime.console.DurationText;
 import org.trestle.runtime.pki.PkiException;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.settings.LocalNodeSettings;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -41,7 +44,8 @@ public final class BackupCreator {
      * The name of the RPC that fetches a node's local files for a backup. It also serves as a version check: a node
      * that answers this RPC supports rollbacks.
      */
-    private static final String FILES = "backup-files";
+    private static final RpcMethod<String, List<List<String>>> FILES =
+            new RpcMethod<>("backup-files", RpcCodec.TEXT, StringRowJsonCodec.ROWS);
 
     private static final String NO_FILES = "";
 
@@ -51,7 +55,7 @@ public final class BackupCreator {
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
 
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final RpcEndpoint<String, List<List<String>>> query;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
     private final BackupRules rules;
@@ -65,21 +69,18 @@ public final class BackupCreator {
      */
     public BackupCreator(
             Cluster cluster,
-            ClusterQuery query,
             BackupRules rules,
             NodeSettingsAndKeyFiles files,
             Supplier<LocalNodeSettings> state,
             Executor executor,
             InstantSource clock) {
         this.cluster = cluster;
-        this.query = query;
+        this.query = new RpcEndpoint<>(cluster, FILES);
         this.rules = rules;
         this.clock = clock;
-        query.register(
-                FILES,
-                request -> request.equals(NO_FILES)
-                        ? CompletableFuture.completedFuture(List.of())
-                        : CompletableFuture.supplyAsync(() -> rows(files, state.get()), executor));
+        query.serve(request -> request.equals(NO_FILES)
+                ? CompletableFuture.completedFuture(List.of())
+                : CompletableFuture.supplyAsync(() -> rows(files, state.get()), executor));
     }
 
     private static List<List<String>> rows(NodeSettingsAndKeyFiles files, LocalNodeSettings state) {
@@ -127,7 +128,9 @@ public final class BackupCreator {
 
     /** Returns the nodes that do not respond or that run a version without backup support. */
     List<String> unavailableNodes() throws ConsoleException {
-        return Await.done(query.query(FILES, NO_FILES), Await.CHANGE_TIMEOUT).unresponsive();
+        List<String> silent = new ArrayList<>();
+        Await.done(query.askServers(NO_FILES), Await.CHANGE_TIMEOUT).byName(silent::add);
+        return silent;
     }
 
     /**
@@ -214,11 +217,11 @@ public final class BackupCreator {
 
     private List<BackupManifest.Member> members() throws ConsoleException {
         Map<String, List<List<String>>> answers =
-                Await.done(query.query(FILES, "all"), Await.CHANGE_TIMEOUT).rows();
+                Await.done(query.askServers("all"), Await.CHANGE_TIMEOUT).byName(listedWithoutFiles -> {});
         List<BackupManifest.Member> members = new ArrayList<>();
         List<Peer> peers = cluster.status().servers();
         for (Peer peer : peers) {
-            String node = ClusterQuery.name(peer, peers);
+            String node = peer.uniqueName(peers);
             List<List<String>> rows = answers.get(node);
             Map<String, byte[]> files = new LinkedHashMap<>();
             if (rows != null) {

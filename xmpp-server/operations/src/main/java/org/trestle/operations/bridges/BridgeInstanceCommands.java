@@ -1,7 +1,5 @@
 package org.trestle.operations.bridges;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -14,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,6 +30,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.diagnostics.journal.BridgeJournal;
 import org.trestle.operations.diagnostics.journal.Journal;
@@ -289,20 +287,20 @@ public final class BridgeInstanceCommands implements InstanceSwitch.Connections 
     }
 
     private CompletionStage<BridgeMeasurement> measure(String address, Set<String> silentNodes) {
-        return askNodes(BridgeMeasurement.SUBJECT, address, BridgeMeasurement::decode, silentNodes)
+        return askNodes(BridgeMeasurement.RPC, address, silentNodes)
                 .thenApply(parts -> parts.stream().reduce(BridgeMeasurement.NONE, BridgeMeasurement::plus));
     }
 
     private CompletionStage<TrafficSummary> countTraffic(String address, Set<String> silentNodes) {
-        return askNodes(TrafficSummary.SUBJECT, address, TrafficSummary::decode, silentNodes)
+        return askNodes(TrafficSummary.RPC, address, silentNodes)
                 .thenApply(parts -> parts.stream().reduce(TrafficSummary.NONE, TrafficSummary::plus));
     }
 
     private <T> CompletionStage<List<T>> askNodes(
-            String subject, String address, Function<byte[], T> decoder, Set<String> silentNodes) {
+            RpcMethod<String, T> method, String address, Set<String> silentNodes) {
         return MemberQuery.servers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .call(cluster.rpc(), subject, address.getBytes(UTF_8), decoder)
+                .call(cluster.rpc(), method, address)
                 .thenApply(replies -> replies.values(missing -> silentNodes.add(missing.name())));
     }
 

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.RpcCodec;
 import org.trestle.xmpp.component.ConnectorNote;
 import org.trestle.xmpp.lease.ConnectorLeases;
 import org.trestle.xmpp.lease.Lease;
@@ -29,7 +30,7 @@ record InactiveConnectors(ConnectorLeases leases, List<ConnectorNote> notes, Ins
     static CompletionStage<List<ConnectorNote>> notesOf(Cluster cluster, Consumer<String> onSilent) {
         return MemberQuery.servers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .call(cluster.rpc(), ConnectorNote.SUBJECT, new byte[0], ConnectorNote::decode)
+                .call(cluster.rpc(), ConnectorNote.RPC, RpcCodec.None.VALUE)
                 .thenApply(replies -> replies.values(missing -> onSilent.accept(missing.name())).stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparing(ConnectorNote::at).reversed())

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
+import org.trestle.cluster.api.RpcCodec;
 import org.trestle.server.RecipientBacklog;
 
 /** Adds up what the nodes hold for components and service accounts, because each node queues the stanzas of its own senders. */
@@ -26,7 +27,7 @@ public final class ServiceBacklogQuery {
     static CompletionStage<Map<String, RecipientBacklog>> of(
             Cluster cluster, MemberQuery nodes, Consumer<String> onSilent) {
         return nodes.withoutWaitingForDownMembers()
-                .call(cluster.rpc(), RecipientBacklog.SUBJECT, new byte[0], RecipientBacklog::decode)
+                .call(cluster.rpc(), RecipientBacklog.RPC, RpcCodec.None.VALUE)
                 .thenApply(replies -> {
                     Map<String, RecipientBacklog> byAddress = new TreeMap<>();
                     replies.values(missing -> onSilent.accept(missing.name())).stream()

@@ -17,19 +17,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.dns.DnsReply;
 import org.trestle.admin.dns.DnsResolver;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.operations.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.runtime.console.CheckOutcome;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.xbill.DNS.Name;
 
 /** Checks the DNS records of this service from every node, because each host's resolvers may give different answers. */
 public final class DnsCheck {
     private static final Logger log = LoggerFactory.getLogger(DnsCheck.class);
     static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final String SUBJECT = "dns.check";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("dns.check", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     private static final DiagnosticFinding NO_DOMAIN = DiagnosticFinding.notVerified(
             Layer.NAMES,
             Set.of(),
@@ -42,7 +47,7 @@ public final class DnsCheck {
     private final ClusterDnsTopologyProvider topologySource;
     private final DnsResolver resolver;
     private final LinkHostResolver links;
-    private final ClusterQuery clusterQuery;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final Executor executor;
 
     /**
@@ -77,22 +82,20 @@ public final class DnsCheck {
             ClusterDnsTopologyProvider topologySource,
             DnsResolver resolver,
             LinkHostResolver links,
-            ClusterQuery clusterQuery,
+            Cluster cluster,
             Executor executor) {
         this.topologySource = topologySource;
         this.resolver = resolver;
         this.links = links;
-        this.clusterQuery = clusterQuery;
+        this.query = new RpcEndpoint<>(cluster, RPC);
         this.executor = executor;
-        clusterQuery.register(
-                SUBJECT,
-                request -> checkLocally()
-                        .thenApply(found -> found.stream().map(DnsCheck::row).toList())
-                        .whenComplete((rows, failed) -> {
-                            if (failed != null) {
-                                log.warn("DNS could not be checked: {}", failed.toString());
-                            }
-                        }));
+        query.serve(request -> checkLocally()
+                .thenApply(found -> found.stream().map(DnsCheck::row).toList())
+                .whenComplete((rows, failed) -> {
+                    if (failed != null) {
+                        log.warn("DNS could not be checked: {}", failed.toString());
+                    }
+                }));
     }
 
     /** Checks the cluster's DNS records through this node's resolvers. */
@@ -132,19 +135,20 @@ public final class DnsCheck {
     }
 
     CompletionStage<Report> checkAllNodes() {
-        return clusterQuery.query(SUBJECT).thenApply(answers -> {
+        return query.askServers(RpcCodec.None.VALUE).thenApply(replies -> {
+            List<String> silent = new ArrayList<>();
+            Map<String, List<List<String>>> answers = replies.byName(silent::add);
             Map<DiagnosticFinding, List<String>> seen = new LinkedHashMap<>();
-            answers.rows()
-                    .forEach((node, rows) -> rows.stream()
-                            .map(DnsCheck::finding)
-                            .forEach(finding -> seen.computeIfAbsent(finding, first -> new ArrayList<>())
-                                    .add(node)));
+            answers.forEach((node, rows) -> rows.stream()
+                    .map(DnsCheck::finding)
+                    .forEach(finding -> seen.computeIfAbsent(finding, first -> new ArrayList<>())
+                            .add(node)));
             return new Report(
                     seen.entrySet().stream()
                             .map(entry -> new ObservedFinding(entry.getKey(), entry.getValue()))
                             .toList(),
-                    List.copyOf(answers.rows().keySet()),
-                    answers.unresponsive());
+                    List.copyOf(answers.keySet()),
+                    silent);
         });
     }
 

@@ -27,8 +27,11 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.ReadSet;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.policy.DrainingSites;
@@ -38,14 +41,15 @@ import org.trestle.xmpp.policy.DrainingSites;
  * the links to its edges drain those, and its calls move at the next heartbeat of a bridge. Methods may block.
  */
 public final class SiteDrain implements AutoCloseable {
-    private static final String RPC_SUBJECT = "site-load";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("site-load", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
     private static final int MAX_QUEUED_QUERIES = 64;
 
     private final Dependencies uses;
     private final Cluster cluster;
     private final DrainingSites sites;
-    private final ClusterQuery query;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final BackgroundTaskHealth health;
 
     /** One thread starts or ends this node's drain, while the other answers queries. */
@@ -63,11 +67,9 @@ public final class SiteDrain implements AutoCloseable {
         this.uses = uses;
         this.cluster = uses.cluster();
         this.sites = new DrainingSites(cluster);
-        this.query = new ClusterQuery(cluster);
+        this.query = new RpcEndpoint<>(cluster, RPC);
         this.health = new BackgroundTaskHealth("site-drain", uses.metrics());
-        query.register(
-                RPC_SUBJECT,
-                parameter -> submit(() -> List.of(uses.node().load().row())));
+        query.serve(parameter -> submit(() -> List.of(uses.node().load().row())));
     }
 
     /** Makes this node follow the drain of its site from now on. It polls, because the state of the other sites matters too. */
@@ -174,12 +176,13 @@ public final class SiteDrain implements AutoCloseable {
     }
 
     private Map<NodeId, SiteMemberLoad> loads() throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(RPC_SUBJECT), Await.CHANGE_TIMEOUT);
+        Map<String, List<List<String>>> replies = Await.done(
+                        query.askServers(RpcCodec.None.VALUE), Await.CHANGE_TIMEOUT)
+                .byName(reportedAsPending -> {});
         List<Peer> peers = cluster.status().peers();
         Map<NodeId, SiteMemberLoad> loads = new HashMap<>();
         for (Peer peer : peers) {
-            replies.rows()
-                    .getOrDefault(ClusterQuery.name(peer, peers), List.of())
+            replies.getOrDefault(peer.uniqueName(peers), List.of())
                     .forEach(row -> loads.put(peer.id(), SiteMemberLoad.of(row)));
         }
         return loads;

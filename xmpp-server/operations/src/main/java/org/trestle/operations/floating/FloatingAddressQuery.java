@@ -7,12 +7,15 @@ import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.MemberQuery;
 import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.network.HostAddress;
 import org.trestle.runtime.ports.FloatingAddressStore;
 
 /** Asks the nodes which {@linkplain HostAddress#isFloating floating addresses} their hosts have now. Thread-safe. */
 public final class FloatingAddressQuery {
-    private static final String REPORT_SUBJECT = "host-report";
+    private static final RpcMethod<RpcCodec.None, HostReport> RPC =
+            new RpcMethod<>("host-report", RpcCodec.NONE, new RpcCodec<>(HostReport::encode, HostReport::decode));
 
     private final Cluster cluster;
     private final Supplier<HostReport> local;
@@ -23,10 +26,7 @@ public final class FloatingAddressQuery {
         this.cluster = cluster;
         this.local = local;
         this.store = new FloatingAddressStore(cluster.tables());
-        cluster.rpc()
-                .register(
-                        REPORT_SUBJECT,
-                        request -> CompletableFuture.completedFuture(local.get().encode()));
+        RPC.serve(cluster.rpc(), _ -> CompletableFuture.completedFuture(local.get()));
     }
 
     /** Returns whether this node knows of any floating address, without asking the others. */
@@ -38,7 +38,7 @@ public final class FloatingAddressQuery {
     public CompletionStage<FloatingAddresses> query() {
         return MemberQuery.servers(cluster.members())
                 .withoutWaitingForDownMembers()
-                .call(cluster.rpc(), REPORT_SUBJECT, new byte[0], HostReport::decode)
+                .call(cluster.rpc(), RPC, RpcCodec.None.VALUE)
                 .thenApply(replies -> new FloatingAddresses(
                         replies.answers(missing -> {}).stream()
                                 .collect(Collectors.toMap(MemberReplies.Answer::id, MemberReplies.Answer::value)),

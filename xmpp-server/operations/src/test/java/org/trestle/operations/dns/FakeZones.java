@@ -24,7 +24,6 @@ import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.floating.FloatingAddresses;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.network.AdvertisedAddress;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.settings.LocalDnsSettings;
 import org.trestle.runtime.settings.LocalNodeSettingsManager;
 import org.trestle.runtime.shell.ConsoleException;
@@ -136,7 +135,7 @@ public final class FakeZones {
                         host -> null),
                 new LinkHostResolver.Dependencies(
                         sites, resolver, () -> false, () -> false, new SimTimers(), Runnable::run));
-        DnsCheck check = new DnsCheck(sites, resolver, links, new ClusterQuery(cluster), Runnable::run);
+        DnsCheck check = new DnsCheck(sites, resolver, links, cluster, Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> bridgesConnected);
     }
 

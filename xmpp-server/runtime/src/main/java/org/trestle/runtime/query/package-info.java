@@ -1,4 +1,4 @@
-/** Queries all members of the cluster for data that each of them has locally. */
+/** Encodes the rows of text that the members send each other in RPCs. */
 @NullMarked
 package org.trestle.runtime.query;
 

@@ -19,10 +19,6 @@ public final class TestMembers {
     private TestMembers() {}
 
     /** The nodes are named {@code node1}, {@code node2} and so on. */
-    public static ClusterQuery clusterQuery(NodeId self, NodeRpc questions, NodeId... members) {
-        return new ClusterQuery(cluster(self, questions, members));
-    }
-
     public static Cluster cluster(NodeId self, NodeRpc questions, NodeId... members) {
         return named(number -> "node" + number, self, questions, members);
     }

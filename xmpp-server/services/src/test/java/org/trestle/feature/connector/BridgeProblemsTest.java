@@ -168,7 +168,7 @@ final class BridgeProblemsTest extends CallProgramsFixture {
     private List<ConnectorNote> notes() {
         return ConnectorNote.decode(cluster.node(1)
                 .rpc()
-                .call(cluster.node(0).self(), ConnectorNote.SUBJECT, new byte[0])
+                .call(cluster.node(0).self(), ConnectorNote.RPC.subject(), new byte[0])
                 .toCompletableFuture()
                 .join());
     }

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.route.component;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,10 +47,10 @@ public final class ComponentTrafficRegistry {
         }
     }
 
-    /** Answers the RPC {@link TrafficSummary#SUBJECT}. */
-    public CompletionStage<byte[]> answer(byte[] request) {
-        ComponentTraffic traffic = byDomain.get(new String(request, UTF_8));
-        return CompletableFuture.completedFuture((traffic == null ? TrafficSummary.NONE : traffic.summary()).encode());
+    /** Answers the RPC {@link TrafficSummary#RPC}. */
+    public CompletionStage<TrafficSummary> answer(String domain) {
+        ComponentTraffic traffic = byDomain.get(domain);
+        return CompletableFuture.completedFuture(traffic == null ? TrafficSummary.NONE : traffic.summary());
     }
 
     /** Records the components' recent problems in the user log; see {@link ComponentTraffic#reportProblems}. */

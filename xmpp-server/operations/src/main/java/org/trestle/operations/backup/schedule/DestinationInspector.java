@@ -19,8 +19,11 @@ import java.util.stream.Stream;
 import org.trestle.base.budget.BoundedExecutors;
 import org.trestle.base.error.FailureCauses;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.Await;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.ConsoleException;
 import org.trestle.store.blob.S3Location;
 
@@ -28,8 +31,10 @@ import org.trestle.store.blob.S3Location;
 final class DestinationInspector {
     static final String SHARE_REMEDY = "mount one shared volume there on all nodes, or use a bucket";
 
-    private static final String CHECK_DIRECTORY = "backup-directory";
-    private static final String FIND_FILE = "backup-file";
+    private static final RpcMethod<String, List<List<String>>> CHECK_DIRECTORY =
+            new RpcMethod<>("backup-directory", RpcCodec.TEXT, StringRowJsonCodec.ROWS);
+    private static final RpcMethod<String, List<String>> FIND_FILE =
+            new RpcMethod<>("backup-file", RpcCodec.TEXT, StringRowJsonCodec.ROWS.map(List::of, List::getFirst));
 
     /** A network file system can block a call for ever. */
     private static final Duration FILE_TIMEOUT = Duration.ofSeconds(3);
@@ -61,17 +66,18 @@ final class DestinationInspector {
 
     private final BackupScheduler scheduler;
     private final Cluster cluster;
-    private final ClusterQuery query;
+    private final RpcEndpoint<String, List<List<String>>> directoryQuery;
+    private final RpcEndpoint<String, List<String>> fileQuery;
     private final Executor executor;
 
     DestinationInspector(BackupScheduler scheduler, Executor executor) {
         this.scheduler = scheduler;
         this.cluster = scheduler.node.cluster();
-        this.query = new ClusterQuery(cluster);
+        this.directoryQuery = new RpcEndpoint<>(cluster, CHECK_DIRECTORY);
+        this.fileQuery = new RpcEndpoint<>(cluster, FIND_FILE);
         this.executor = executor;
-        query.register(CHECK_DIRECTORY, directory -> BoundedExecutors.supply(executor, () -> whyUnwritable(directory)));
-        query.register(
-                FIND_FILE, file -> lookUp(FILE_TIMEOUT, () -> findHere(file)).thenApply(List::of));
+        directoryQuery.serve(directory -> BoundedExecutors.supply(executor, () -> whyUnwritable(directory)));
+        fileQuery.serve(file -> lookUp(FILE_TIMEOUT, () -> findHere(file)));
     }
 
     private static List<List<String>> whyUnwritable(String directory) {
@@ -81,12 +87,13 @@ final class DestinationInspector {
 
     /** Requires that every node can write to a directory, because any of them may be the leader. Returns warnings. Blocks. */
     List<String> checkDirectory(String directory) throws ConsoleException {
-        ClusterQuery.Replies replies = Await.done(query.query(CHECK_DIRECTORY, directory), Await.CHANGE_TIMEOUT);
+        Map<String, List<List<String>>> problems = Await.done(
+                        directoryQuery.askServers(directory), Await.CHANGE_TIMEOUT)
+                .byName(askedAgainForWarnings -> {});
         Map<String, List<String>> nodesByProblem = new LinkedHashMap<>();
-        replies.rows()
-                .forEach((node, rows) -> rows.forEach(row -> nodesByProblem
-                        .computeIfAbsent(row.get(0), first -> new ArrayList<>())
-                        .add(node)));
+        problems.forEach((node, rows) -> rows.forEach(row -> nodesByProblem
+                .computeIfAbsent(row.get(0), first -> new ArrayList<>())
+                .add(node)));
         if (!nodesByProblem.isEmpty()) {
             throw new ConsoleException(nodesByProblem.entrySet().stream()
                     .map(each ->
@@ -137,17 +144,19 @@ final class DestinationInspector {
             return findOnNodes(new BackupDestination.Directory(Path.of(schedule.destination())).locate(name));
         }
         return lookUp(BUCKET_TIMEOUT, () -> findInBucket(bucket, name))
-                .thenApply(row -> presence(Map.of(scheduler.node.nodeName(), List.of(row)), List.of()));
+                .thenApply(row -> presence(Map.of(scheduler.node.nodeName(), row), List.of()));
     }
 
     private CompletionStage<Presence> findOnNodes(String file) {
-        return query.query(FIND_FILE, file).thenApply(replies -> presence(replies.rows(), replies.unresponsive()));
+        return fileQuery.askServers(file).thenApply(replies -> {
+            List<String> silent = new ArrayList<>();
+            return presence(replies.byName(silent::add), silent);
+        });
     }
 
-    private static Presence presence(Map<String, List<List<String>>> answers, List<String> silent) {
+    private static Presence presence(Map<String, List<String>> answers, List<String> silent) {
         Presence presence = new Presence(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), silent);
-        answers.forEach((node, rows) -> {
-            List<String> row = rows.get(0);
+        answers.forEach((node, row) -> {
             switch (row.get(0)) {
                 case PRESENT -> presence.holders().add(node);
                 case ABSENT -> presence.lacking().add(node);

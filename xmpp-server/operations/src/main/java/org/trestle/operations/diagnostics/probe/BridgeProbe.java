@@ -23,6 +23,10 @@ import org.trestle.base.address.IdnConverter;
 import org.trestle.base.log.RejectedRequestTracker;
 import org.trestle.base.text.TerminalEscaper;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.feature.domains.ComponentArguments;
 import org.trestle.operations.dns.LoopbackCluster;
 import org.trestle.operations.sessions.BridgeLoginRecoveryTracker;
@@ -31,7 +35,7 @@ import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
 import org.trestle.runtime.console.ReportedConnections;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.xmpp.endpoint.ConnectorSessions;
 
 /**
@@ -40,11 +44,13 @@ import org.trestle.xmpp.endpoint.ConnectorSessions;
  */
 public final class BridgeProbe {
     private static final String SERVICE = "_xmpp-component._tcp.";
-    private static final String SUBJECT = "probe.callbridge";
+    private static final RpcMethod<String, List<List<String>>> RPC =
+            new RpcMethod<>("probe.callbridge", RpcCodec.TEXT, StringRowJsonCodec.ROWS);
     private static final Duration RECENT = Duration.ofMinutes(10);
     private static final long LEADER_TIMEOUT_MILLIS = 1500;
 
     private final Parts parts;
+    private final RpcEndpoint<String, List<List<String>>> query;
     private final AddressProbe addressProbe;
     private final LongSupplier nanos;
 
@@ -69,7 +75,7 @@ public final class BridgeProbe {
             LoginJournal journal,
             BridgeLoginRecoveryTracker settled,
             DnsResolver resolver,
-            ClusterQuery everyone,
+
             int componentPort,
             Executor threads) {}
 
@@ -81,16 +87,13 @@ public final class BridgeProbe {
         this.parts = parts;
         this.addressProbe = addressProbe;
         this.nanos = nanos;
-        parts.everyone()
-                .register(
-                        SUBJECT,
-                        name -> here(name)
-                                .thenApply(steps ->
-                                        steps.stream().map(ProbeStep::row).toList()));
+        this.query = new RpcEndpoint<>(parts.cluster(), RPC);
+        query.serve(name ->
+                here(name).thenApply(steps -> steps.stream().map(ProbeStep::row).toList()));
     }
 
-    CompletionStage<ClusterQuery.Replies> everywhere(String name) {
-        return parts.everyone().query(SUBJECT, name);
+    CompletionStage<MemberReplies<List<List<String>>>> everywhere(String name) {
+        return query.askServers(name);
     }
 
     /** Returns the name of the call bridge that an operator means. */

@@ -19,18 +19,22 @@ import java.util.stream.Stream;
 import org.trestle.admin.dns.DnsResolver;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
-import org.trestle.runtime.query.ClusterQuery;
-import org.trestle.runtime.query.ClusterQuery.Replies;
+import org.trestle.runtime.query.StringRowJsonCodec;
 
 /**
  * Checks that the client and component ports are reachable. A node cannot see the firewall in front of it, so each node
  * probes the ports of the others. Thread-safe.
  */
 public final class PortProbe {
-    private static final String SUBJECT = "probe.doors";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("probe.doors", RpcCodec.NONE, StringRowJsonCodec.ROWS);
 
     /**
      * The value of {@link NodePort#purpose} for the port that HTTPS, XMPP and TURN share.
@@ -38,6 +42,7 @@ public final class PortProbe {
     private static final String SHARED = "shared";
 
     private final Parts parts;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
     private final Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> connect;
 
     /**
@@ -52,7 +57,7 @@ public final class PortProbe {
      */
     public record Parts(
             Cluster cluster,
-            ClusterQuery everyone,
+
             DnsResolver resolver,
             int componentPort,
             int sharedPort,
@@ -77,8 +82,8 @@ public final class PortProbe {
     PortProbe(Parts parts, Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> connect) {
         this.parts = parts;
         this.connect = connect;
-        parts.everyone()
-                .register(SUBJECT, question -> CompletableFuture.supplyAsync(this::probePorts, parts.threads()));
+        this.query = new RpcEndpoint<>(parts.cluster(), RPC);
+        query.serve(question -> CompletableFuture.supplyAsync(this::probePorts, parts.threads()));
     }
 
     /**
@@ -143,13 +148,14 @@ public final class PortProbe {
     }
 
     CompletionStage<List<DiagnosticFinding>> check() {
-        return parts.everyone().query(SUBJECT).thenApply(this::findings);
+        return query.askServers(RpcCodec.None.VALUE).thenApply(this::findings);
     }
 
-    private List<DiagnosticFinding> findings(Replies answers) {
+    private List<DiagnosticFinding> findings(MemberReplies<List<List<String>>> answers) {
+        List<String> silent = new ArrayList<>();
         List<NodePort> open = new ArrayList<>();
         Map<NodePort, List<String>> errors = new HashMap<>();
-        answers.rows()
+        answers.byName(silent::add)
                 .forEach((node, rows) -> rows.forEach(row -> {
                     NodePort port = new NodePort(row.get(0), row.get(1), row.get(2));
                     if (port.node().equals(node)) {
@@ -177,8 +183,8 @@ public final class PortProbe {
                         purpose == HealthCheckCategory.LOGINS ? shared : Set.of()));
             }
         }
-        if (!answers.unresponsive().isEmpty()) {
-            found.add(DiagnosticFinding.silentNodes(answers.unresponsive()));
+        if (!silent.isEmpty()) {
+            found.add(DiagnosticFinding.silentNodes(silent));
         }
         return found;
     }

@@ -20,7 +20,6 @@ import org.trestle.runtime.console.OutputFields;
 import org.trestle.runtime.console.OutputSchema;
 import org.trestle.runtime.console.ProductionAdvice;
 import org.trestle.runtime.console.Subsystem;
-import org.trestle.runtime.query.ClusterQuery.Replies;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** The command {@code probe callbridge}. */
@@ -136,12 +135,13 @@ public final class ProbeCommands implements Subsystem {
                     ErrorCategory.MISSING,
                     "there is no call bridge named \"" + name + "\"; \"xmpp callbridge list\" shows them");
         }
-        Replies answers = Await.done(probe.everywhere(name), TIMEOUT);
+        List<String> silent = new ArrayList<>();
         List<NodeResult> results = new ArrayList<>();
-        answers.rows()
+        Await.done(probe.everywhere(name), TIMEOUT)
+                .byName(silent::add)
                 .forEach((node, rows) -> results.add(
                         new NodeResult(node, rows.stream().map(ProbeStep::of).toList())));
-        return new ProbeResults(results, answers.unresponsive());
+        return new ProbeResults(results, silent);
     }
 
     /**

@@ -17,6 +17,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.base.budget.BoundedExecutors;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.MemberReplies;
+import org.trestle.cluster.api.RpcCodec;
+import org.trestle.cluster.api.RpcEndpoint;
+import org.trestle.cluster.api.RpcMethod;
 import org.trestle.operations.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.runtime.console.Await;
 import org.trestle.runtime.console.CommandDefinition;
@@ -26,7 +31,7 @@ import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.console.Usage;
-import org.trestle.runtime.query.ClusterQuery;
+import org.trestle.runtime.query.StringRowJsonCodec;
 import org.trestle.runtime.shell.AtomicFileOutputStream;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -36,7 +41,8 @@ import org.trestle.runtime.shell.ConsoleException;
  * text also passes through {@link SecretRedactor}.
  */
 public final class SupportCommands implements Subsystem {
-    private static final String SUBJECT = "support";
+    private static final RpcMethod<RpcCodec.None, List<List<String>>> RPC =
+            new RpcMethod<>("support", RpcCodec.NONE, StringRowJsonCodec.ROWS);
     private static final String DOCTOR = "xmpp doctor";
     private static final String FORCE = "--force";
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
@@ -64,6 +70,7 @@ public final class SupportCommands implements Subsystem {
 
     private final CommandDispatcher commands;
     private final Dependencies dependencies;
+    private final RpcEndpoint<RpcCodec.None, List<List<String>>> filesQuery;
 
     /** The collection can wait for a silent node, so it shares no thread with the queries that other commands need. */
     private final ExecutorService collector = BoundedExecutors.create("support-files", 1, MAX_QUEUED_REQUESTS);
@@ -74,7 +81,7 @@ public final class SupportCommands implements Subsystem {
      * @param secrets supplies the secrets that the cluster stores in plaintext
      */
     public record Dependencies(
-            ClusterQuery clusterQuery,
+            Cluster cluster,
             ActivityMonitor watch,
             NodeInfoCollector facts,
             Supplier<List<String>> secrets,
@@ -85,6 +92,7 @@ public final class SupportCommands implements Subsystem {
     public SupportCommands(CommandDispatcher commands, Dependencies dependencies) {
         this.commands = commands;
         this.dependencies = dependencies;
+        this.filesQuery = new RpcEndpoint<>(dependencies.cluster(), RPC);
     }
 
     @Override
@@ -104,9 +112,7 @@ public final class SupportCommands implements Subsystem {
     /** Registers the handler for requests from other nodes. */
     @Override
     public void start() {
-        dependencies
-                .clusterQuery()
-                .register(SUBJECT, rpcRequest -> BoundedExecutors.supply(collector, this::collectLocalFiles));
+        filesQuery.serve(rpcRequest -> BoundedExecutors.supply(collector, this::collectLocalFiles));
     }
 
     /**
@@ -133,32 +139,34 @@ public final class SupportCommands implements Subsystem {
         AtomicFileOutputStream file =
                 request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
         request.progress("querying all nodes");
-        CompletionStage<ClusterQuery.Replies> query = queryNodes();
+        CompletionStage<MemberReplies<List<List<String>>>> query = queryNodes();
         // The logs come first, because the probes add lines to them.
         Map<String, List<List<String>>> logs = Await.done(dependencies.watch().logs(), QUERY_TIMEOUT);
         request.progress("checking the cluster; this takes a few seconds");
         Map<String, String> outputs = runAll(clusterCommands());
-        ClusterQuery.Replies answers = Await.done(query, QUERY_TIMEOUT.multipliedBy(2));
+        List<String> silent = new ArrayList<>();
+        Map<String, List<List<String>>> answers =
+                Await.done(query, QUERY_TIMEOUT.multipliedBy(2)).byName(silent::add);
 
         Map<String, String> texts = new LinkedHashMap<>();
-        answers.rows().forEach((node, rows) -> rows.forEach(row -> texts.put(node + "/" + row.get(0), row.get(1))));
+        answers.forEach((node, rows) -> rows.forEach(row -> texts.put(node + "/" + row.get(0), row.get(1))));
         logs.forEach((node, rows) -> texts.put(node + "/log.txt", log(rows)));
         outputs.forEach((words, output) -> texts.put("cluster/" + file(words), output));
         SupportBundleWriter.write(
                 file,
                 new SupportBundleWriter.IndexHeader(
                         dependencies.clock().instant(),
-                        List.copyOf(answers.rows().keySet()),
-                        answers.unresponsive(),
+                        List.copyOf(answers.keySet()),
+                        silent,
                         outputs.getOrDefault(DOCTOR, "")),
                 texts,
                 new SecretRedactor(dependencies.secrets().get()));
         String place = file.finish();
         List<String> lines = new ArrayList<>();
-        lines.add(CommandFileResult.name(place) + " covers "
-                + String.join(", ", answers.rows().keySet()) + "; start with its index.txt");
-        if (!answers.unresponsive().isEmpty()) {
-            lines.add("it has no data from " + String.join(", ", answers.unresponsive()) + ", which did not respond");
+        lines.add(CommandFileResult.name(place) + " covers " + String.join(", ", answers.keySet())
+                + "; start with its index.txt");
+        if (!silent.isEmpty()) {
+            lines.add("it has no data from " + String.join(", ", silent) + ", which did not respond");
         }
         lines.add("it contains no passwords, secrets or private keys, but it does contain addresses of "
                 + "users and hosts");
@@ -166,12 +174,14 @@ public final class SupportCommands implements Subsystem {
     }
 
     /** Retries once, because a busy node is slow the first time that it handles this request. */
-    private CompletionStage<ClusterQuery.Replies> queryNodes() {
-        ClusterQuery nodes = dependencies.clusterQuery();
-        return nodes.query(SUBJECT)
-                .thenCompose(first -> first.unresponsive().isEmpty()
-                        ? CompletableFuture.completedFuture(first)
-                        : nodes.query(SUBJECT));
+    private CompletionStage<MemberReplies<List<List<String>>>> queryNodes() {
+        return filesQuery.askServers(RpcCodec.None.VALUE).thenCompose(first -> {
+            List<String> silent = new ArrayList<>();
+            first.byName(silent::add);
+            return silent.isEmpty()
+                    ? CompletableFuture.completedFuture(first)
+                    : filesQuery.askServers(RpcCodec.None.VALUE);
+        });
     }
 
     /** Returns the output of each command, in their order. */

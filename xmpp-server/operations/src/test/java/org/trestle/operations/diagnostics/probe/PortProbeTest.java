@@ -17,7 +17,6 @@ import org.trestle.net.dns.ResolvConf;
 import org.trestle.operations.sessions.FakeNodeRpc;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.HealthCheckCategory;
-import org.trestle.runtime.query.ClusterQuery;
 import org.trestle.runtime.query.TestMembers;
 import org.trestle.runtime.settings.LocalDnsSettings;
 
@@ -41,7 +40,6 @@ final class PortProbeTest {
         return new PortProbe(
                 new PortProbe.Parts(
                         cluster,
-                        new ClusterQuery(cluster),
                         new DnsResolver(
                                 () -> LocalDnsSettings.SYSTEM_DEFAULT, () -> ResolvConf.of(List.of()), new DnsClient()),
                         5223,

@@ -1,7 +1,5 @@
 package org.trestle.feature.jitsi.admin;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -107,12 +105,8 @@ public final class SharedNicknameAlarms implements AlarmTracker.Source {
                 : null;
         if (binding != null && (probe.sentNanos == null || now - probe.sentNanos >= PING_INTERVAL.toNanos())) {
             probe.sentNanos = now;
-            cluster.rpc()
-                    .call(
-                            binding.node(),
-                            BridgeMeasurement.SUBJECT,
-                            session.jid().toString().getBytes(UTF_8))
-                    .thenApply(BridgeMeasurement::decode)
+            BridgeMeasurement.RPC
+                    .call(cluster.rpc(), binding.node(), session.jid().toString())
                     .exceptionally(silent -> BridgeMeasurement.NONE)
                     .thenAccept(measured -> {
                         if (measured.responseMillis() != null && measured.host() != null) {
