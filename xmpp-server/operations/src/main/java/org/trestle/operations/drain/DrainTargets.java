@@ -101,10 +101,10 @@ final class DrainTargets implements RedirectTargets {
     private void update(MemberReplies<List<List<String>>> replies, FloatingAddresses floating) {
         Map<String, List<List<String>>> answers = replies.byName(presumedToAccept -> {});
         List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
-        List<Peer> peers = cluster.status().peers();
+        List<Peer> peers = cluster.status().servers();
         List<RedirectTargetSelector.Target> nearby = new ArrayList<>();
         String site = cluster.sites().siteOf(cluster.self());
-        for (Peer peer : cluster.status().servers()) {
+        for (Peer peer : peers) {
             List<List<String>> update = answers.get(peer.uniqueName(peers));
             Integer port = isEligible(peer) ? port(update) : null;
             if (port != null) {

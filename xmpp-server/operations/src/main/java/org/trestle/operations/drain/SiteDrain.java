@@ -179,7 +179,7 @@ public final class SiteDrain implements AutoCloseable {
         Map<String, List<List<String>>> replies = Await.done(
                         query.askServers(RpcCodec.None.VALUE), Await.CHANGE_TIMEOUT)
                 .byName(reportedAsPending -> {});
-        List<Peer> peers = cluster.status().peers();
+        List<Peer> peers = cluster.status().servers();
         Map<NodeId, SiteMemberLoad> loads = new HashMap<>();
         for (Peer peer : peers) {
             replies.getOrDefault(peer.uniqueName(peers), List.of())

@@ -108,7 +108,7 @@ public final class NodeListQuery {
 
     private static List<List<String>> rows(
             Map<String, List<List<String>>> replies, ClusterStatus.Peer peer, ClusterStatus status) {
-        return replies.getOrDefault(peer.uniqueName(status.peers()), List.of());
+        return replies.getOrDefault(peer.uniqueName(status.servers()), List.of());
     }
 
     /**
