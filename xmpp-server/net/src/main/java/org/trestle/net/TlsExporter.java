@@ -1,9 +1,9 @@
 package org.trestle.net;
 
+import org.trestle.base.crypto.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import javax.crypto.KDF;
 import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
@@ -52,7 +52,7 @@ public final class TlsExporter {
         String bits = exporterSecret.length == SHA384_OCTETS ? "384" : "256";
         try {
             KDF hkdf = KDF.getInstance("HKDF-SHA" + bits);
-            byte[] nothing = MessageDigest.getInstance("SHA-" + bits).digest();
+            byte[] nothing = Digests.of("SHA-" + bits).digest();
             byte[] derived = expanded(hkdf, exporterSecret, LABEL, nothing, nothing.length);
             return expanded(hkdf, derived, "exporter", nothing, OCTETS);
         } catch (GeneralSecurityException impossible) {
