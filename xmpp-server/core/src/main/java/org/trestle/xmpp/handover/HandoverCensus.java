@@ -42,6 +42,9 @@ public final class HandoverCensus {
     /** The outcomes are kept here, because a seat is deleted soon after its user has left. */
     private final Map<Participant, HandoverOutcome> decided = new HashMap<>();
 
+    /** Those who were last seen waiting while no instance had their call. If they vanish, their call has ended. */
+    private final Set<Participant> stranded = new HashSet<>();
+
     private Map<Jid, CallRecord> records = Map.of();
 
     /** @param sessions those that the instance has, one for each of its addresses */
@@ -103,6 +106,11 @@ public final class HandoverCensus {
         for (Map.Entry<Participant, Before> each : expected.entrySet()) {
             if (remaining.contains(each.getKey().call) || isUndecided(each.getKey())) {
                 waiting++;
+                if (instances.leaseOf(each.getKey().call).holder() == null) {
+                    stranded.add(each.getKey());
+                } else {
+                    stranded.remove(each.getKey());
+                }
             } else {
                 HandoverOutcome outcome = outcomeOf(each.getKey(), each.getValue());
                 if (outcome != null) {
@@ -195,6 +203,9 @@ public final class HandoverCensus {
         if (before.obstacle != null) {
             return before.obstacle;
         }
-        return presenceOf(participant).findAny().isPresent() ? HandoverOutcome.NOT_REPEATABLE : null;
+        return stranded.contains(participant)
+                        || presenceOf(participant).findAny().isPresent()
+                ? HandoverOutcome.NOT_REPEATABLE
+                : null;
     }
 }
