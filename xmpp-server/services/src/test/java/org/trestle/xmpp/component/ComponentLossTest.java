@@ -273,6 +273,8 @@ final class ComponentLossTest {
     @Tag("slow")
     @Tag("selection")
     void stanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
+        // The period lasts twice as long, because the bridge's node stays away.
+        TestCluster.await(cluster.node(0).callBridges.setGracePeriod("cb1", Duration.ofSeconds(5)));
         cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
         cluster.settle();
