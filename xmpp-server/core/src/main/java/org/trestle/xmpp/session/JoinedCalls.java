@@ -46,6 +46,8 @@ public final class JoinedCalls {
     public enum State {
         ASKED,
         JOINED,
+        /** An occupant has repeated its join. The bridge may refuse that, or may never answer, as after a failover's replay. */
+        REJOINING,
         /** The bridge knows that the user is not in the call. */
         OUTSIDE,
         /** The cluster has told the user that it is not in the call, and has yet to tell the bridge. */
@@ -60,6 +62,10 @@ public final class JoinedCalls {
     public record Join(Jid requested, Jid occupant, State state, boolean isRoom, String program) {
         private Join in(State next) {
             return new Join(requested, occupant, next, isRoom, program);
+        }
+
+        private boolean isOccupant() {
+            return state == State.JOINED || state == State.REJOINING;
         }
 
         private boolean isFormer() {
@@ -122,13 +128,12 @@ public final class JoinedCalls {
             if (join != null && join.state == State.REMOVED && !join.requested.equals(to)) {
                 sendDeparture(join); // The bridge would take the join for a change of the nickname.
             }
+            String program = ConnectorSessions.programOf(directory, to.domain());
             // An occupant keeps its nickname until the room has accepted another one.
-            if (join == null
-                    || join.state != State.JOINED
-                    || !join.isRoom
-                    || !isCurrent(join)
-                    || join.requested.equals(to)) {
-                put(new Join(to, to, State.ASKED, isJoin, ConnectorSessions.programOf(directory, to.domain())));
+            if (join == null || !join.isOccupant() || !join.isRoom || !isCurrent(join)) {
+                put(new Join(to, to, State.ASKED, isJoin, program));
+            } else if (join.requested.equals(to)) {
+                put(new Join(to, join.occupant, State.REJOINING, true, program));
             }
         }
     }
@@ -147,6 +152,7 @@ public final class JoinedCalls {
         boolean isAvailable = presence.type() == Presence.Type.AVAILABLE;
         if (codes.contains("303")
                 || !(join.occupant.equals(from)
+                        || (join.state == State.REJOINING && presence.isError() && join.requested.equals(from))
                         || (codes.contains("110") && (isAvailable || join.state == State.ASKED)))) {
             return; // A change of the nickname is no removal.
         }
@@ -160,7 +166,7 @@ public final class JoinedCalls {
             }
             put(join.in(isFromCluster && join.isRoom ? State.REMOVED : State.OUTSIDE));
             // A bridge that has not admitted the user may let it wait, or may only confirm its previous departure.
-            if (join.isRoom && (isFromCluster || join.state == State.JOINED)) {
+            if (join.isRoom && (isFromCluster || (join.isOccupant() && !presence.isError()))) {
                 session.presenceState().removeDirected(to -> to.bare().equals(from.bare()));
             }
         }

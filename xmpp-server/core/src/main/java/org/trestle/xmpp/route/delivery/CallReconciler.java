@@ -127,7 +127,7 @@ public final class CallReconciler {
                 && !program.isEmpty()
                 && switch (join.state()) {
                     case REMOVED -> true;
-                    case JOINED -> !join.program().equals(program);
+                    case JOINED, REJOINING -> !join.program().equals(program);
                     case ASKED, OUTSIDE -> false;
                 };
     }
