@@ -3,6 +3,7 @@ package org.trestle.feature.roster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -321,6 +322,7 @@ final class ComponentDepartureTest extends PictureFixture {
 
     @Test
     void aBridgeLearnsWhichAddressesOfAnotherComponentHaveLeft() throws Exception {
+        TestCluster.await(cluster.node(0).callBridges.setGracePeriod("cb2", Duration.ofSeconds(5)));
         Peer other = cluster.node(0).component("cb2");
         Jid leaver = Jid.of("leaver@cb2.trestle.test");
         Jid returner = Jid.of("returner@cb2.trestle.test/r");
