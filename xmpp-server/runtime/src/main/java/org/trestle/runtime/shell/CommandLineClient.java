@@ -8,7 +8,6 @@ import java.io.OutputStream;
 import java.net.StandardProtocolFamily;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 public final class CommandLineClient {
     public static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
     static final String SOCKET = "admin.sock";
-    private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String UNREACHABLE = "unreachable";
 
     /** Java puts this character in place of bytes that are invalid in the locale, which the launcher sets to C.UTF-8. */
@@ -172,16 +170,13 @@ public final class CommandLineClient {
 
     private int run(Path directory, List<String> commandLine) throws IOException {
         Path socket = directory.resolve(SOCKET);
-        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
-            return fail("the path of the data directory is too long for a Unix socket: ".concat(directory.toString()));
-        }
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHECK_TIMEOUT_MILLIS);
         if (!ResponsivenessProbe.responds(directory)) {
             return withoutNode(commandLine, silence(directory));
         }
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             try {
-                channel.connect(UnixDomainSocketAddress.of(socket));
+                ConsoleSocketAddress.connect(channel, socket);
             } catch (IOException refused) {
                 // A user who may not ask the node learns nothing about its health.
                 check &= !UnreachableNodeDiagnosis.isForbidden(directory, socket);
@@ -387,7 +382,7 @@ public final class CommandLineClient {
     }
 
     /** Returns the JSON result of a command that has not reached the dispatcher. This program has no JSON library on its class path. */
-    static String failureJson(String code, String message) {
+    public static String failureJson(String code, String message) {
         StringBuilder text = new StringBuilder("{\"success\":false,\"error\":\"");
         for (int i = 0; i < message.length(); i++) {
             char each = message.charAt(i);

@@ -2,11 +2,9 @@ package org.trestle.runtime.shell;
 
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -35,7 +33,6 @@ public final class ConsoleServer implements AutoCloseable {
     public static final String SOCKET = "admin.sock";
 
     private static final Logger log = LoggerFactory.getLogger(ConsoleServer.class);
-    private static final int MAX_SOCKET_PATH_BYTES = 107;
 
     /**
      * The names under which the root user may appear. Resolving a user name needs a file descriptor; if none is
@@ -86,14 +83,12 @@ public final class ConsoleServer implements AutoCloseable {
      */
     public static ConsoleServer open(Path directory, int limit, Console console) throws ConsoleException {
         Path socket = directory.resolve(SOCKET);
-        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
-            throw new ConsoleException("the path of the data directory is too long for a Unix socket (" + socket
-                    + "); use a path of at most " + (MAX_SOCKET_PATH_BYTES - SOCKET.length() - 1) + " bytes");
-        }
         try {
             Files.deleteIfExists(socket);
             ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-            listener.bind(UnixDomainSocketAddress.of(socket));
+            try (ConsoleSocketAddress address = new ConsoleSocketAddress(socket)) {
+                listener.bind(address.address());
+            }
             Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
             ConsoleServer server = new ConsoleServer(socket, console, limit, listener);
             Thread.ofPlatform().name("console").daemon().start(server::accept);

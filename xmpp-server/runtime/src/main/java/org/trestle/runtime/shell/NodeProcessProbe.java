@@ -2,7 +2,6 @@ package org.trestle.runtime.shell;
 
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.channels.SocketChannel;
@@ -38,7 +37,8 @@ public final class NodeProcessProbe {
     /** Returns whether the console accepts a connection from this user. */
     public static boolean hasConsole(Path data) {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            return channel.connect(UnixDomainSocketAddress.of(data.resolve(CommandLineClient.SOCKET)));
+            ConsoleSocketAddress.connect(channel, data.resolve(CommandLineClient.SOCKET));
+            return true;
         } catch (IOException refused) {
             return false;
         }

@@ -2,7 +2,6 @@ package org.trestle.runtime.shell;
 
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +48,7 @@ public final class ResponsivenessProbe extends Thread {
     @Override
     public void run() {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            channel.connect(UnixDomainSocketAddress.of(socket));
+            ConsoleSocketAddress.connect(channel, socket);
             channel.shutdownOutput();
             // This read returns as soon as a responsive node closes the connection.
             channel.read(ByteBuffer.allocate(1));
