@@ -135,6 +135,7 @@ public final class EdgeMain {
             NativeLibraryDirectory.choose(directory.path());
             try (EdgeProxyServer edge =
                     EdgeProxyServer.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
+                options.source().chosenPorts().save(directory.path());
                 Programs.onStop(() -> stop(stopping, stopped));
                 ReloadHandler reloads = new ReloadHandler(
                         ReloadHandler.Program.EDGE, file, options.source(), name -> true, EdgeOptions::read);

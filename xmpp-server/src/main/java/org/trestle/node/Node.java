@@ -17,6 +17,7 @@ import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFileResolvingTerminal;
@@ -102,11 +103,18 @@ final class Node implements AutoCloseable {
             throws StartException, IOException, PkiException, ConfigurationException, ConsoleException {
         OutboundHttpOptions.read(options.source()).install();
         NodeCore core = new NodeCore(options, started, timers);
+        options.source().chosenPorts().save(config.data());
         NodeRuntime runtime = core.runtime;
         NodeAuthentication access = core.access;
         XmppAndTurnWiring services = core.services;
         List<Subsystem> subsystems = core.installCapabilities();
-        commands = new CommandDispatcher(core.context.hooks().commands());
+        List<ConsoleCommand<?>> all = core.context.hooks().commands();
+        commands = new CommandDispatcher(
+                options.isDevelopment()
+                        ? all.stream()
+                                .<ConsoleCommand<?>>map(new DevRestrictions(services.service, config)::applyTo)
+                                .toList()
+                        : all);
         routes = core.remote.routes();
         accounts = access.accounts;
         cluster = runtime.cluster;

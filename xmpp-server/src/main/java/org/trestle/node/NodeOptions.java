@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -9,6 +10,7 @@ import org.trestle.admin.ssh.SshConfig;
 import org.trestle.bridge.BridgeConfig;
 import org.trestle.bridge.connector.ConnectorConfig;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.node.ClusterNode;
 import org.trestle.edge.EdgeConfig;
 import org.trestle.feature.reachability.ReachabilityConfig;
 import org.trestle.operations.certificates.acme.AcmeConfig;
@@ -35,6 +37,7 @@ import org.trestle.runtime.relay.TurnOptions;
  *     operator
  * @param arguments the file and the data directory that the command line names
  * @param source all options, from which the capabilities read their own
+ * @param isDevelopment whether the node has the {@link DevRestrictions}, and no DNS servers
  */
 record NodeOptions(
         NodeConfig node,
@@ -48,7 +51,14 @@ record NodeOptions(
         ReachabilityConfig reachability,
         String startCommand,
         Programs.Arguments arguments,
-        Options source) {
+        Options source,
+        boolean isDevelopment) {
+
+    /** Returns these options for the node of {@code trestle dev}. */
+    NodeOptions forDevelopment() {
+        return new NodeOptions(
+                node, cluster, xmpp, turn, edge, web, ssh, acme, reachability, startCommand, arguments, source, true);
+    }
 
     /**
      * Loads the configuration, with defaults for the options that the file omits, and applies its limits to this process.
@@ -70,8 +80,21 @@ record NodeOptions(
         return ConfigFile.readAll(file, options -> {
             LimitOptions.install(options);
             LimitOptions.checkBudgets(options, Capabilities::budgets);
+            Path directory = NodeConfig.dataDirectory(options, data);
+            options.chosenPorts()
+                    .restore(directory, option -> option.equals(ClusterConfig.PORT) && hasOtherMembers(directory));
             return read(options, file, data);
         });
+    }
+
+    /** Returns whether other members may have stored this node's cluster port. */
+    private static boolean hasOtherMembers(Path data) {
+        try {
+            ClusterNode.RecordedAddress recorded = ClusterNode.recordedAddress(data);
+            return recorded != null && recorded.hasOtherMembers();
+        } catch (IOException unreadable) {
+            return true;
+        }
     }
 
     /** Validates options that have been read from {@code file}, without applying any. */
@@ -88,7 +111,8 @@ record NodeOptions(
                 ReachabilityConfig.read(options),
                 InstallationEnvironment.current().startCommand(file, data),
                 new Programs.Arguments(file, data),
-                options);
+                options,
+                false);
         for (Capability<?> capability : Capabilities.declarations()) {
             capability.checkOptions(options);
         }

@@ -90,6 +90,7 @@ final class WitnessWiring {
         UpgradeCheck.requireSupportedCluster(config.data());
         NativeLibraryDirectory.choose(config.data());
         PortCheck.check(ClusterConfig.ports(config.listen()));
+        options.source().chosenPorts().save(config.data());
         HostNetworkMonitor network = HostNetworkMonitor.start();
         started.add("host network", network);
         NodeAddressUpdater.restore(config, network);
@@ -134,7 +135,10 @@ final class WitnessWiring {
         restarts.start();
         List<ConsoleCommand<?>> status = CommandDefinition.bind(
                 StatusCommand.definitions(),
-                StatusCommand.ofWitness(membership, new AlarmTracker(alarms, cluster.timers())));
+                StatusCommand.ofWitness(
+                        membership,
+                        new AlarmTracker(alarms, cluster.timers()),
+                        options.source().chosenPorts()));
         CommandDispatcher commands = new CommandDispatcher(
                 Stream.concat(
                                 Stream.concat(

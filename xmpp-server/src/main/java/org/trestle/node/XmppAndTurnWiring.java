@@ -92,7 +92,9 @@ final class XmppAndTurnWiring {
         Timers timers = runtime.timers;
         ClusterWideSettingsStore settings = runtime.settings;
         changes = new LocalNodeSettingsManager(config.data(), runtime.state, runtime.files::remove, runtime.metrics);
-        resolver = new DnsResolver(() -> changes.current().dns());
+        resolver = options.isDevelopment()
+                ? DnsResolver.withoutServers()
+                : new DnsResolver(() -> changes.current().dns());
         AcmeStore issued = new AcmeStore(cluster.tables());
         challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
         AcmeDnsNameSelector acmeNames = new AcmeDnsNameSelector(

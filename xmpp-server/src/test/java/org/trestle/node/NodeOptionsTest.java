@@ -217,6 +217,26 @@ final class NodeOptionsTest {
     }
 
     @Test
+    void everyListenerAcceptsThePortZero() throws Exception {
+        NodeOptions config = load("""
+                trestle {
+                  listen { client = 0, component = 0, cluster = 0, server = 0, web = 0, ssh = 0, shared = 0, http = 0 }
+                  turn { port = 0, tls-port = 0 }
+                  edge { tunnel = 0, https = 0, client = 0, http = 0, server = 0 }
+                  connector { component-port = 0, client-port = 0, monitoring.port = 0 }
+                }
+                """);
+        Map<String, Integer> chosen = config.source().chosenPorts().byOption();
+        assertEquals(
+                18, chosen.values().stream().filter(port -> port > 0).distinct().count());
+        assertEquals(chosen.get("trestle.listen.shared"), config.node().node().webPort());
+        assertEquals(chosen.get("trestle.turn.tls-port"), config.turn().tlsPort());
+        refuses(
+                "trestle { listen.cluster = 0, cluster { peers = [a, b], secret-file = secret } }",
+                "trestle.listen.cluster = 0, expected a fixed port");
+    }
+
+    @Test
     void sharedPortMustBeUnique() throws Exception {
         assertEquals(443, load("trestle.listen.shared = 443").node().listen().shared());
         assertEquals(0, load("trestle.turn.tls-port = null").node().listen().shared());
@@ -280,7 +300,7 @@ final class NodeOptionsTest {
                 assertThrows(ConfigurationException.class, () -> NodeOptions.load(directory, null))
                         .getMessage());
         refuses("trestle.turn.port = 3478.5", "trestle.turn.port = 3478.5, expected a port, 1 to 65535");
-        refuses("trestle.turn.tls-port = 0", "trestle.turn.tls-port = 0, expected a port, 1 to 65535, or null");
+        refuses("trestle.turn.public-port = 0", "trestle.turn.public-port = 0, expected a port, 1 to 65535, or null");
         refuses("trestle.turn.realm = conference.example.com", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"ñññññññ\"", "expected 1 to 12 printable octets");
         refuses("trestle.turn.realm = \"a\\u001bb\"", "expected 1 to 12 printable octets");

@@ -34,7 +34,7 @@ final class SuggestedCommandsExistTest {
 
     /** The commands that the launcher runs without a node. */
     private static final Pattern LAUNCHER = Pattern.compile(
-            "trestle (run|doctor|config check|prepare|help|data set-aside|edge init|edge run|turn --config|…)( .*)?");
+            "trestle (run|dev|doctor|config check|prepare|help|data set-aside|edge init|edge run|turn --config|…)( .*)?");
 
     /** Returns why the command line cannot be run, or null if it can. An ellipsis stands for a computed part. */
     private static @Nullable String problem(String line) {

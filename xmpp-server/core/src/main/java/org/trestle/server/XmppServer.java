@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,6 +41,7 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamRedirector;
 import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.component.ComponentPortListener;
@@ -293,6 +295,11 @@ public final class XmppServer {
      */
     public void drainClients(@Nullable String host) {
         core.drainer().drainClients(host);
+    }
+
+    /** Redirects the connected components to a host and port, and returns the number of those that are still connected. */
+    public IntSupplier redirectComponents(String host) {
+        return core.components().redirectAll(StreamRedirector.to(host));
     }
 
     /** Drains clients and components to other nodes, a few at a time; null cancels the drain. */

@@ -64,6 +64,11 @@ public final class DnsResolver {
         return new DnsResolver(() -> state);
     }
 
+    /** Returns a resolver that knows no DNS server. {@link #addresses} still uses the name service of the process. */
+    public static DnsResolver withoutServers() {
+        return new DnsResolver(() -> LocalDnsSettings.SYSTEM_DEFAULT, () -> ResolvConf.of(List.of()), new DnsClient());
+    }
+
     public List<InetSocketAddress> systemResolvers() {
         return host.get().servers();
     }

@@ -16,7 +16,7 @@ import org.trestle.runtime.console.Usage;
 public final class ShellCompletion {
     /** The subcommands that {@code trestle} handles without a node's console. */
     private static final List<String> BUILT_IN =
-            List.of("completion", "config", "doctor", "help", "manual", "prepare", "run");
+            List.of("completion", "config", "dev", "doctor", "help", "manual", "prepare", "run");
 
     private static final String FILE = "@file";
 
@@ -77,6 +77,7 @@ public final class ShellCompletion {
         next.put("completion", new TreeSet<>());
         next.put("manual", new TreeSet<>(Manual.PAGES));
         next.put("run", new TreeSet<>(List.of("--config", "--node")));
+        next.put("dev", new TreeSet<>(List.of("--json")));
         next.put("config", new TreeSet<>(List.of("check")));
         next.put("config check", new TreeSet<>(List.of("--config", "--node", "--json")));
         next.put("doctor", new TreeSet<>(List.of("--config", "--node", "--json")));

@@ -10,6 +10,6 @@ import org.trestle.runtime.config.Options;
  */
 public record SshConfig(int port) {
     public static SshConfig read(Options options) throws ConfigurationException {
-        return new SshConfig(options.portOr("trestle.listen.ssh", 0));
+        return new SshConfig(options.optionalListenPort("trestle.listen.ssh"));
     }
 }

@@ -51,8 +51,8 @@ public record ConnectorConfig(
     private static final String SECRETS = "a list of names with their secrets, such as [\"cb1=SECRET\"]";
 
     public static ConnectorConfig read(Options options) throws ConfigurationException {
-        int componentPort = options.port(PREFIX + "component-port");
-        int clientPort = options.port(PREFIX + "client-port");
+        int componentPort = options.listenPort(PREFIX + "component-port");
+        int clientPort = options.listenPort(PREFIX + "client-port");
         if (clientPort == componentPort) {
             throw options.invalid(PREFIX + "client-port", "another port than component-port");
         }
@@ -113,7 +113,7 @@ public record ConnectorConfig(
 
     private static @Nullable InetSocketAddress monitoring(Options options, List<Integer> usedPorts)
             throws ConfigurationException {
-        int port = options.portOr(PREFIX + "monitoring.port", 0);
+        int port = options.optionalListenPort(PREFIX + "monitoring.port");
         if (usedPorts.contains(port)) {
             throw options.invalid(PREFIX + "monitoring.port", "another port than component-port and client-port");
         }

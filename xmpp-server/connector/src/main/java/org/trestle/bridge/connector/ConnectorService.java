@@ -206,7 +206,8 @@ public final class ConnectorService implements AutoCloseable {
         }
         return "components connect to "
                 + NetUtil.toSocketAddressString(ports.get(0).address()) + ", and clients to "
-                + NetUtil.toSocketAddressString(ports.get(1).address());
+                + NetUtil.toSocketAddressString(ports.get(1).address())
+                + (monitoring == null ? "" : "; monitoring is on " + NetUtil.toSocketAddressString(monitoring));
     }
 
     private FailoverLink.Environment environment() {

@@ -2,6 +2,7 @@ package org.trestle.xmpp.component;
 
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -46,6 +48,7 @@ import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.stream.InputState;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamRedirector;
 import org.trestle.xmpp.stream.UserEventListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
@@ -669,6 +672,22 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
             }
         }
         return haveClosed;
+    }
+
+    /**
+     * {@linkplain #interrupt Interrupts} the present connections as a drain does, although this node goes on accepting others.
+     * Returns the number of those that have not closed yet. Thread-safe.
+     */
+    public IntSupplier redirectAll(StreamRedirector redirector) {
+        List<String> redirected = new ArrayList<>();
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection connection) {
+                redirected.add(connection.id());
+                interrupt(connection, () -> redirector.next(connection.connectionPeer()));
+            }
+        }
+        return () -> (int)
+                redirected.stream().filter(id -> endpoints.get(id) != null).count();
     }
 
     /** Ends all connections at once, because this node no longer serves. Their components get a grace period. */

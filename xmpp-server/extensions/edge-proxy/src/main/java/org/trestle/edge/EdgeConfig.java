@@ -48,11 +48,11 @@ public record EdgeConfig(
                 address(options, "inner"),
                 address(options, "outer"),
                 TurnOptions.publicHost(options, EDGE + "public-address"),
-                options.port(EDGE + "tunnel"),
-                options.portOr(EDGE + "https", 0),
-                options.portOr(EDGE + "client", 0),
-                options.portOr(EDGE + "http", 0),
-                options.portOr(EDGE + "server", 0),
+                options.listenPort(EDGE + "tunnel"),
+                options.optionalListenPort(EDGE + "https"),
+                options.optionalListenPort(EDGE + "client"),
+                options.optionalListenPort(EDGE + "http"),
+                options.optionalListenPort(EDGE + "server"),
                 options.list(EDGE + "proxies", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of),
                 options.duration(EDGE + "timeout", AdvertisedEdgeConfig.MIN_TIMEOUT, AdvertisedEdgeConfig.MAX_TIMEOUT),
                 options.count(EDGE + "limits.connections", 1, MAX_COUNT),
@@ -61,7 +61,7 @@ public record EdgeConfig(
 
         Set<Integer> used = new HashSet<>();
         for (String name : List.of("tunnel", "https", "client", "http", "server")) {
-            int port = options.portOr(EDGE + name, 0);
+            int port = options.optionalListenPort(EDGE + name);
             if (port != 0 && !used.add(port)) {
                 throw options.invalid(EDGE + name, "a port that no other option of the edge uses");
             }

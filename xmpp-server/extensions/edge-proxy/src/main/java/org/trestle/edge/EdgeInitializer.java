@@ -50,6 +50,7 @@ public final class EdgeInitializer {
         EnrollmentToken token;
         try {
             token = directory.initialize(Instant.now(), new SecureRandom());
+            options.source().chosenPorts().save(config.data());
         } catch (FileSystemException unwritable) {
             throw new IOException(
                     config.data() + " (trestle.edge.data) cannot be written: " + describe(unwritable), unwritable);

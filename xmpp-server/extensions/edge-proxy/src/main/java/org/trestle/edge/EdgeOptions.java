@@ -20,6 +20,8 @@ public record EdgeOptions(NodeConfig node, EdgeConfig edge, TurnConfig turn, Opt
     public static EdgeOptions load(Path file) throws ConfigurationException {
         Options options = ConfigFile.read(file);
         LimitOptions.install(options);
+        // The nodes store the port of the tunnels when they enroll the edge.
+        options.chosenPorts().restore(options.path("trestle.edge.data"), "trestle.edge.tunnel"::equals);
         return read(options);
     }
 

@@ -39,6 +39,9 @@ public record ClusterConfig(
         List<NodeAddress> peers,
         boolean allowsNew,
         @Nullable ClusterSecretFile secret) {
+    /** The option with the port for other members. */
+    public static final String PORT = "trestle.listen.cluster";
+
     private static final String PEERS = "trestle.cluster.peers";
     private static final String SECRET_FILE = ClusterSecretFile.OPTION;
     private static final String ALLOW_NEW = "trestle.cluster.allow-new";
@@ -79,7 +82,7 @@ public record ClusterConfig(
     }
 
     private static List<NodeAddress> readPeers(Options options) throws ConfigurationException {
-        int port = options.port("trestle.listen.cluster");
+        int port = options.listenPort(PORT);
         String expected = "a list of up to " + MAX_PEERS
                 + " different host names or addresses, such as [\"node1.example.com\", \"192.0.2.2:5290\"]";
         List<NodeAddress> peers = options.list(
@@ -88,6 +91,9 @@ public record ClusterConfig(
                 || Set.copyOf(peers).size() < peers.size()
                 || !peers.stream().allMatch(ClusterConfig::namesOneHost)) {
             throw options.invalid(PEERS, expected);
+        }
+        if (!peers.isEmpty() && options.chosenPorts().byOption().containsKey(PORT)) {
+            throw options.invalid(PORT, "a fixed port, because the nodes in " + PEERS + " must know it in advance");
         }
         return peers;
     }
@@ -101,7 +107,7 @@ public record ClusterConfig(
     public static List<PortCheck.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
         InetAddress address =
                 ListenAddresses.of(List.of(listen.address())).addresses().get(0);
-        return List.of(new PortCheck.Port("cluster", address, listen.cluster(), "trestle.listen.cluster"));
+        return List.of(new PortCheck.Port("cluster", address, listen.cluster(), PORT));
     }
 
     /** Converts the configuration to the settings of the cluster module. */

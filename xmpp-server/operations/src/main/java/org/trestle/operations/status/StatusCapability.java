@@ -6,7 +6,10 @@ import org.trestle.admin.capability.NodeContext;
 /** Declares {@code trestle status}, which combines the commands of the cluster, the call bridges and the alarms. */
 public final class StatusCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
-            .commands(StatusCommand::definitions, node -> StatusCommand.of(node.cluster(), node.hooks()))
+            .commands(
+                    StatusCommand::definitions,
+                    node -> StatusCommand.of(
+                            node.cluster(), node.hooks(), node.options().chosenPorts()))
             .build();
 
     private StatusCapability() {}

@@ -12,6 +12,7 @@ import org.trestle.operations.bridges.BridgeInstanceCommands;
 import org.trestle.operations.bridges.BridgeStatus;
 import org.trestle.operations.cluster.ClusterCommands;
 import org.trestle.operations.diagnostics.alarms.AlarmCommands;
+import org.trestle.runtime.config.ChosenPorts;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.ConsoleRequest;
@@ -24,6 +25,7 @@ public final class StatusCommand {
     private final ClusterCommands cluster;
     private final @Nullable BridgeSource bridges;
     private final Supplier<ConsoleCommand.Action<List<ReportedAlarm>>> alarms;
+    private final ChosenPorts ports;
 
     private record BridgeSource(Cluster cluster, BridgeInstanceCommands commands) {
         /** Returns null if the bridges are unknown. */
@@ -43,28 +45,32 @@ public final class StatusCommand {
     private StatusCommand(
             ClusterCommands cluster,
             @Nullable BridgeSource bridges,
-            Supplier<ConsoleCommand.Action<List<ReportedAlarm>>> alarms) {
+            Supplier<ConsoleCommand.Action<List<ReportedAlarm>>> alarms,
+            ChosenPorts ports) {
+        this.ports = ports;
         this.cluster = cluster;
         this.bridges = bridges;
         this.alarms = alarms;
     }
 
     /** Returns the command of a node with these hooks. */
-    static StatusCommand of(Cluster cluster, NodeHooks hooks) {
+    static StatusCommand of(Cluster cluster, NodeHooks hooks, ChosenPorts ports) {
         return new StatusCommand(
                 hooks.executor(ClusterCommands.class),
                 new BridgeSource(cluster, hooks.executor(BridgeInstanceCommands.class)),
-                hooks.executor(AlarmCommands.class)::startListing);
+                hooks.executor(AlarmCommands.class)::startListing,
+                ports);
     }
 
     /** Returns the command of a witness, which sees only its own alarms. */
-    public static StatusCommand ofWitness(ClusterCommands cluster, AlarmTracker alarms) {
+    public static StatusCommand ofWitness(ClusterCommands cluster, AlarmTracker alarms, ChosenPorts ports) {
         return new StatusCommand(
                 cluster,
                 null,
                 () -> request -> alarms.active().stream()
                         .map(alarm -> new ReportedAlarm(alarm, ""))
-                        .toList());
+                        .toList(),
+                ports);
     }
 
     public static List<CommandDefinition<StatusCommand, ?>> definitions() {
@@ -86,6 +92,7 @@ public final class StatusCommand {
                 cluster.status(request),
                 bridges == null,
                 bridges == null ? null : bridges.read(request),
-                requestedAlarms.run(request));
+                requestedAlarms.run(request),
+                ports.byOption());
     }
 }

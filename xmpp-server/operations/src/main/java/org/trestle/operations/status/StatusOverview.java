@@ -3,6 +3,7 @@ package org.trestle.operations.status;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmCollector.ReportedAlarm;
@@ -17,9 +18,14 @@ import org.trestle.runtime.console.OutputSchema;
  * The output of {@code trestle status}. The text is shortened to one screen, and the JSON is complete.
  *
  * @param bridges null on a witness, and on a node that has not loaded its state
+ * @param chosenPorts the ports of this node's listeners whose option is 0, by option
  */
 record StatusOverview(
-        ClusterReport cluster, boolean isWitness, @Nullable List<BridgeStatus> bridges, List<ReportedAlarm> alarms) {
+        ClusterReport cluster,
+        boolean isWitness,
+        @Nullable List<BridgeStatus> bridges,
+        List<ReportedAlarm> alarms,
+        Map<String, Integer> chosenPorts) {
     private static final int MAX_BRIDGE_LINES = 5;
     private static final int MAX_ALARM_LINES = 4;
 
@@ -27,11 +33,20 @@ record StatusOverview(
             .with("cluster", ClusterReport.FIELDS, StatusOverview::cluster)
             .optional("bridges", OutputSchema.list(BridgeStatus.FIELDS), StatusOverview::bridges)
             .with("alarms", OutputSchema.list(AlarmCommands.ALARM), StatusOverview::alarms)
+            .optional(
+                    "chosenPorts",
+                    OutputSchema.map(OutputSchema.NUMBER),
+                    overview -> overview.chosenPorts().isEmpty() ? null : overview.chosenPorts())
             .withText(StatusOverview::text)
             .exit(overview -> ClusterReport.FIELDS.exitCode(overview.cluster()));
 
     private String text() {
         List<String> lines = new ArrayList<>(cluster.summary());
+        if (!chosenPorts.isEmpty()) {
+            lines.add(chosenPorts.entrySet().stream()
+                    .map(each -> each.getKey().replace("trestle.", "") + " " + each.getValue())
+                    .collect(Collectors.joining(", ", "Chosen ports: ", "")));
+        }
         if (bridges != null) {
             long working = bridges.stream().filter(BridgeStatus::works).count();
             lines.add("Bridges: " + (bridges.isEmpty() ? "none" : working + " of " + bridges.size() + " working"));

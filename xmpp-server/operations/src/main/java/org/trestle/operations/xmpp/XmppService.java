@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -173,6 +174,16 @@ public final class XmppService {
         if (running != null) {
             running.drainNode(targets);
         }
+    }
+
+    /** Redirects the connected components, and returns the number of those that are still connected. Thread-safe. */
+    public IntSupplier redirectComponents(String host) throws ConsoleException {
+        XmppServer running = server;
+        if (running == null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "XMPP is not running on this node, so there are no bridges to redirect");
+        }
+        return running.redirectComponents(host);
     }
 
     /** Waits until the ports are open or closed as the node's state requires. */

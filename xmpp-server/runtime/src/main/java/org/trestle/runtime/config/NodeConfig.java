@@ -139,15 +139,15 @@ public record NodeConfig(
         Listen listen = new Listen(
                 InterfaceLetters.resolve(List.of(IdnConverter.host(options.text("trestle.listen.address"))))
                         .get(0),
-                options.port("trestle.listen.client"),
-                options.port("trestle.listen.component"),
-                options.port("trestle.listen.cluster"),
-                options.portOr("trestle.listen.web", 0),
-                options.portOr("trestle.listen.shared", 0),
-                options.portOr("trestle.listen.http", 0),
-                options.portOr("trestle.listen.server", 0));
+                options.listenPort("trestle.listen.client"),
+                options.listenPort("trestle.listen.component"),
+                options.listenPort("trestle.listen.cluster"),
+                options.optionalListenPort("trestle.listen.web"),
+                options.optionalListenPort("trestle.listen.shared"),
+                options.optionalListenPort("trestle.listen.http"),
+                options.optionalListenPort("trestle.listen.server"));
         return new NodeConfig(
-                data != null ? data.toAbsolutePath().normalize() : options.path("trestle.data"),
+                dataDirectory(options, data),
                 domain(options),
                 identity(options, listen),
                 listen,
@@ -155,6 +155,11 @@ public record NodeConfig(
                 options.choice("trestle.tls.provider", ServerTls.Provider.class),
                 options.count("trestle.limits.console", 1, 64),
                 Log.read(options));
+    }
+
+    /** @param data the data directory from the command line, which overrides the one in the file, or null */
+    public static Path dataDirectory(Options options, @Nullable Path data) throws ConfigurationException {
+        return data != null ? data.toAbsolutePath().normalize() : options.path("trestle.data");
     }
 
     private static @Nullable String domain(Options options) throws ConfigurationException {

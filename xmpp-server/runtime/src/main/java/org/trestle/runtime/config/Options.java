@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,12 +51,28 @@ public final class Options {
     private final Config config;
     private final Config given;
     private final Config defaults;
+    private final ChosenPorts chosenPorts;
 
     /** @param given the options that the file sets */
     Options(Config given, Config defaults) {
+        this(given, defaults, new ChosenPorts());
+    }
+
+    private Options(Config given, Config defaults, ChosenPorts chosenPorts) {
         this.config = given.withFallback(defaults);
         this.given = given;
         this.defaults = defaults;
+        this.chosenPorts = chosenPorts;
+    }
+
+    /** Returns the ports of the listeners whose option is 0. */
+    public ChosenPorts chosenPorts() {
+        return chosenPorts;
+    }
+
+    /** Returns these options with the chosen ports of a running program, so that a reload moves no listener. */
+    public Options withChosenPortsOf(Options running) {
+        return new Options(given, defaults, running.chosenPorts);
     }
 
     /** Returns the sorted names of all options. */
@@ -185,10 +202,26 @@ public final class Options {
         return isNull(name) ? null : path(name);
     }
 
-    public int port(String name) throws ConfigurationException {
-        return number(name, "a port, 1 to 65535", 1, 65535);
+    /** Returns the port of a listener. For 0 it returns a free one, which is the same for every call. */
+    public int listenPort(String name) throws ConfigurationException {
+        return listenPort(name, "a port, 1 to 65535, or 0 for a free one");
     }
 
+    /** Like {@link #listenPort(String)}, but returns 0 for null, which disables the listener. */
+    public int optionalListenPort(String name) throws ConfigurationException {
+        return isNull(name) ? 0 : listenPort(name, "a port, 1 to 65535, or null, or 0 for a free one");
+    }
+
+    private int listenPort(String name, String expected) throws ConfigurationException {
+        int port = number(name, expected, 0, 65535);
+        try {
+            return port == 0 ? chosenPorts.of(name) : port;
+        } catch (IOException failure) {
+            throw invalid(name, value(name), "a fixed port, because choosing one has failed: " + failure.getMessage());
+        }
+    }
+
+    /** Returns a port at which another program is reached. */
     public int portOr(String name, int other) throws ConfigurationException {
         return isNull(name) ? other : number(name, "a port, 1 to 65535, or null", 1, 65535);
     }

@@ -102,7 +102,7 @@ public final class ReloadHandler {
     public void reload() {
         synchronized (lock) {
             try {
-                Options options = ConfigFile.read(file);
+                Options options = ConfigFile.read(file).withChosenPortsOf(started);
                 LimitOptions.check(options);
                 action.apply(options);
                 state = new State(

@@ -50,8 +50,8 @@ public final class TurnOptions {
                 realm(options),
                 InterfaceLetters.resolve(options.list(
                         TURN + "listen", "a list of addresses or interfaces, such as [\"eth0\"]", word -> word)),
-                options.port(TURN + "port"),
-                options.portOr(TURN + "tls-port", 0),
+                options.listenPort(TURN + "port"),
+                options.optionalListenPort(TURN + "tls-port"),
                 options.portOr(TURN + "public-port", 0),
                 options.portOr(TURN + "public-tls-port", 0),
                 options.flag(TURN + "dtls"),

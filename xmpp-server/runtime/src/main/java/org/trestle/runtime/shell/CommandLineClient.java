@@ -46,6 +46,7 @@ public final class CommandLineClient {
 
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]   runs a node in the foreground
+            trestle dev [--json]                       runs a throw-away node for tests
             trestle prepare [--quick]                  makes nodes start faster; run it once after installing
             trestle turn --config FILE                 runs a standalone TURN relay
             trestle bridge --config FILE               runs the call bridge that hosts spaces

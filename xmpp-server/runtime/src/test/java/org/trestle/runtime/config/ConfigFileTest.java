@@ -55,7 +55,7 @@ final class ConfigFileTest {
                     String text = mark + SAMPLE.replace("état", "state").replace("\n", end);
                     Files.write(included, text.getBytes(Charset.forName(encoding)));
                     for (Options options : List.of(ConfigFile.read(included), read("include \"more/site.conf\""))) {
-                        assertEquals(6222, options.port("trestle.listen.client"));
+                        assertEquals(6222, options.listenPort("trestle.listen.client"));
                         assertEquals(included.resolveSibling("state"), options.path("trestle.data"));
                         String message = String.valueOf(
                                 options.invalid("trestle.listen.client", "").getMessage());
@@ -75,8 +75,8 @@ final class ConfigFileTest {
     void includesFollowTheRulesOfHocon() throws Exception {
         Files.writeString(directory.resolve("a.conf"), "client = 6222\ncomponent = ${trestle.listen.client}");
         Files.writeString(directory.resolve("b.conf"), "\ntrestle.data =\n");
-        assertEquals(6222, read("trestle.listen { include \"a\" }").port("trestle.listen.component"));
-        assertEquals(5222, read("include \"absent.conf\"").port("trestle.listen.client"));
+        assertEquals(6222, read("trestle.listen { include \"a\" }").listenPort("trestle.listen.component"));
+        assertEquals(5222, read("include \"absent.conf\"").listenPort("trestle.listen.client"));
         assertTrue(refusal("include required(\"absent.conf\")").contains("absent.conf does not exist"));
         assertTrue(refusal("include \"b.conf\"").contains("b.conf, line 3: this line or an earlier one"));
         assertTrue(refusal("include \"node.conf\"").contains("include each other"));
@@ -101,7 +101,7 @@ final class ConfigFileTest {
         assertNull(read(name + " = NULL").pathOrNull(name));
         assertThrows(ConfigurationException.class, () -> read(name + " = maybe").flag(name));
         assertThrows(
-                ConfigurationException.class, () -> read(name + " = 10.000").port(name));
+                ConfigurationException.class, () -> read(name + " = 10.000").listenPort(name));
     }
 
     /** Each text starts on line 3 of a file that continues after it; ~ is a line break. */
@@ -147,7 +147,7 @@ final class ConfigFileTest {
         for (String value : List.of("\"a#b//c;\"#d;", "\"\"\"a#b//c;\"\"\"//d", "\"a#b\"\"//c;\" #\"")) {
             assertEquals("a#b//c;", read("trestle.node.name = " + value).text("trestle.node.name"));
         }
-        assertEquals(6222, read("# a#b;\ntrestle.listen.client = 6222#port").port("trestle.listen.client"));
+        assertEquals(6222, read("# a#b;\ntrestle.listen.client = 6222#port").listenPort("trestle.listen.client"));
         assertTrue(refusal("a {".repeat(50_000)).contains("too deeply"));
     }
 }

@@ -77,7 +77,7 @@ final class ConfigMergerTest {
             String text = merge(merge(existing, SECOND).text(), SECOND).text();
 
             assertTrue(text.contains("# for Nagios"), text);
-            assertEquals(5380, read(text).port(PORT));
+            assertEquals(5380, read(text).listenPort(PORT));
             assertEquals(List.of("cb1=second", "cb2=other"), read(text).canonical(SECRETS));
             assertEquals(List.of("10.0.0.2:5223"), read(text).canonical(NODES));
         }
@@ -141,7 +141,7 @@ final class ConfigMergerTest {
                 .merge(SECOND, Set.of(SECRETS))
                 .text();
 
-        assertEquals(5380, read(text).port(PORT));
+        assertEquals(5380, read(text).listenPort(PORT));
     }
 
     @Test

@@ -9,7 +9,7 @@ import org.trestle.protocol.xml.Tokenizer;
 import org.trestle.protocol.xml.XmlLimits;
 import org.trestle.protocol.xml.XmlWriter;
 
-/** One XMPP stream of a diagnostic check, up to the point at which a peer would authenticate. Blocking. */
+/** One XMPP stream of a diagnostic check. Blocking. */
 public final class ProbeXmppStream {
     public static final String CLIENT = "jabber:client";
     public static final String COMPONENT = "jabber:component:accept";
@@ -18,6 +18,7 @@ public final class ProbeXmppStream {
     private final ProbeTlsConnection connection;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private boolean open;
+    private @Nullable String id;
 
     private ProbeXmppStream(ProbeTlsConnection connection) {
         this.connection = connection;
@@ -29,14 +30,21 @@ public final class ProbeXmppStream {
         connection.send("<?xml version='1.0'?><stream:stream xmlns='" + namespace + "' xmlns:stream='" + STREAMS + "'"
                 + (namespace.equals(COMPONENT) ? "" : " version='1.0'") + XmlWriter.attribute("to", to) + ">");
         ProbeXmppStream stream = new ProbeXmppStream(connection);
-        stream.open = stream.nextToken() instanceof Token.Header header
-                && header.tag().defaultNamespace().equals(namespace);
+        if (stream.nextToken() instanceof Token.Header header) {
+            stream.open = header.tag().defaultNamespace().equals(namespace);
+            stream.id = header.tag().attribute("id");
+        }
         return stream;
     }
 
     /** Returns whether the server has answered with a stream of the same kind, and has not been seen to end it. */
     public boolean isOpen() {
         return open;
+    }
+
+    /** Returns the ID that the server has given to the stream, if any. */
+    public @Nullable String id() {
+        return id;
     }
 
     public void send(String xml) throws IOException {
