@@ -1,6 +1,5 @@
 package org.trestle.net;
 
-import org.trestle.base.crypto.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -11,6 +10,7 @@ import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SSLKeyException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.trestle.base.crypto.Digests;
 
 /**
  * Exports keying material (RFC 5705) for the {@code tls-exporter} channel binding (RFC 9266). For BoringSSL, this
