@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -27,10 +28,12 @@ import org.trestle.runtime.shell.ConsoleException;
  * earlier ones are kept as comments.
  */
 public final class GeneratedConfigFile {
+    private static final Object LOCAL_WRITES = new Object();
+
     private final ConsoleRequest request;
     private final String name;
     private final @Nullable AtomicFileOutputStream output;
-    private final boolean existed;
+    private final byte @Nullable [] original;
     private final ConfigMerger merger;
 
     /**
@@ -46,7 +49,7 @@ public final class GeneratedConfigFile {
         this.request = request;
         this.name = name;
         this.output = output;
-        existed = content != null;
+        original = content;
         try {
             merger = content == null ? ConfigMerger.empty() : ConfigMerger.of(name, content);
         } catch (ConfigurationException invalid) {
@@ -101,7 +104,7 @@ public final class GeneratedConfigFile {
     }
 
     public boolean existed() {
-        return existed;
+        return original != null;
     }
 
     /** Returns the items of an option in the existing file. */
@@ -149,7 +152,15 @@ public final class GeneratedConfigFile {
 
     private String store(byte[] content) throws ConsoleException, IOException {
         if (output == null) {
-            DurableFiles.write(Path.of(name), content);
+            synchronized (LOCAL_WRITES) {
+                if (!Arrays.equals(original, readLocal(Path.of(name)))) {
+                    throw new ConsoleException(
+                            ErrorCategory.CONFLICT,
+                            name
+                                    + " was not written, because it has changed while this command ran; repeat the command");
+                }
+                DurableFiles.write(Path.of(name), content);
+            }
             return name;
         }
         output.write(content, 0, content.length);
