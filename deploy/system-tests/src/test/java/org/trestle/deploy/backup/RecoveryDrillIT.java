@@ -327,7 +327,11 @@ final class RecoveryDrillIT {
 
     private void unpackOptions(int node) throws Exception {
         machines.deliver(node, "options.tgz");
-        follow("replace-a-node.md#Give a new machine the options", node, "tar -xzf options.tgz -C /etc", "");
+        follow(
+                "replace-a-node.md#Replace a node whose disk is lost or damaged",
+                node,
+                "tar -xzf options.tgz -C /etc",
+                "");
     }
 
     private void addMachine(int node, int member) throws Exception {
