@@ -15,7 +15,7 @@ def test_bridge_returns_after_a_drain(node: dict[str, Any]) -> None:
         bridge.connect()
         await logins.get()
         drain = ["trestle", "--node", node["data"], "node", "drain"]
-        await asyncio.to_thread(subprocess.run, drain, check=True)
+        await asyncio.to_thread(subprocess.check_call, drain)
         await logins.get()
 
     asyncio.run(asyncio.wait_for(scenario(), 60))
