@@ -675,7 +675,7 @@ public final class Components implements ComponentStreamBackend, AutoCloseable {
     }
 
     /**
-     * {@linkplain #interrupt Interrupts} the present connections as a drain does, although this node goes on accepting others.
+     * {@linkplain #interrupt Interrupts} the present connections as a drain does, although this node still accepts others.
      * Returns the number of those that have not closed yet. Thread-safe.
      */
     public IntSupplier redirectAll(StreamRedirector redirector) {
