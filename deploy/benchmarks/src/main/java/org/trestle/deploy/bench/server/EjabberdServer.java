@@ -6,7 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.trestle.deploy.bench.PeerSystem;
+import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's ejabberd with its usual modules and without rate limits. */
 public final class EjabberdServer extends PeerXmppServer {
@@ -103,7 +104,9 @@ public final class EjabberdServer extends PeerXmppServer {
         Path config = directory.resolve("ejabberd.yml");
         Path log = directory.resolve("log");
         // Bypass ejabberdctl, which switches the user and lowers the limit on open files.
-        ProcessBuilder builder = new ProcessBuilder(
+        ProcessBuilder builder = PeerSystem.command(
+                "env",
+                "HOME=" + directory,
                 "erl",
                 "-noinput",
                 "-name",
@@ -138,7 +141,6 @@ public final class EjabberdServer extends PeerXmppServer {
         builder.environment().put("EJABBERD_CONFIG_PATH", config.toString());
         builder.environment()
                 .put("EJABBERD_LOG_PATH", directory.resolve("ejabberd.log").toString());
-        builder.environment().put("HOME", directory.toString());
         builder.environment().put("ERL_MAX_PORTS", "262144");
         process.start(builder, log);
         process.awaitPort(new InetSocketAddress(host, HTTP));
@@ -156,7 +158,7 @@ public final class EjabberdServer extends PeerXmppServer {
                 settings.accounts().stream().map(name -> "<<\"" + name + "\">>").collect(Collectors.joining(","));
         return String.format(Locale.ROOT, """
                 Host = <<"%s">>, Keys = ejabberd_auth:password_to_scram(Host, <<"%s">>),
-                [ok = mnesia:dirty_write({passwd, {User, Host}, Keys}) || User <- [%s]],
+                [ok = mnesia:dirty_write({passwd, {User, Host, sha}, Keys}) || User <- [%s]],
                 """, settings.domain(), PASSWORD, names);
     }
 
@@ -167,7 +169,7 @@ public final class EjabberdServer extends PeerXmppServer {
                 : String.format(Locale.ROOT, """
                         User = fun(I) -> <<"u", (integer_to_binary(I))/binary>> end,
                         [ok = mnesia:dirty_write({roster, {User(I), Host, {User(J), Host, <<>>}}, {User(I), Host},
-                            {User(J), Host, <<>>}, <<>>, both, none, [<<"Department">>], <<>>, []})
+                            {User(J), Host, <<>>}, <<>>, both, false, none, [<<"Department">>], <<>>, []})
                           || I <- lists:seq(0, %1$d - 1), J <- lists:seq(I - I rem %2$d, I - I rem %2$d + %2$d - 1), I /= J],
                         """, settings.users(), settings.department());
     }
@@ -184,13 +186,7 @@ public final class EjabberdServer extends PeerXmppServer {
     }
 
     private static String libraries() throws IOException {
-        try (Stream<Path> roots = Files.walk(Path.of("/usr/lib"), 4)) {
-            return roots.filter(path -> path.getFileName().toString().matches("ejabberd-[0-9.]+"))
-                    .map(path -> path.resolve("ebin"))
-                    .filter(Files::isDirectory)
-                    .findFirst()
-                    .orElseThrow(() -> new IOException("ejabberd is not installed: apt-get install ejabberd"))
-                    .toString();
-        }
+        return ServerProcess.run(PeerSystem.command("sh", "-c", "ls -d /usr/lib/*/ejabberd-*/ebin"), "")
+                .strip();
     }
 }

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.trestle.deploy.bench.PeerSystem;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Another XMPP server, which runs from its Debian package as one process. */
@@ -51,7 +52,7 @@ abstract class PeerXmppServer implements XmppBenchmarkServer {
 
     @Override
     public final String version() {
-        return ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", name.toLowerCase(Locale.ROOT));
+        return PeerSystem.version(name.toLowerCase(Locale.ROOT));
     }
 
     @Override

@@ -13,6 +13,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.trestle.base.crypto.Digests;
+import org.trestle.deploy.bench.PeerSystem;
 
 /** Runs Debian's Prosody with its usual modules. */
 public final class ProsodyServer extends PeerXmppServer {
@@ -101,7 +102,7 @@ public final class ProsodyServer extends PeerXmppServer {
     @Override
     void launch() throws IOException {
         String config = directory.resolve("prosody.cfg.lua").toString();
-        process.start(new ProcessBuilder("prosody", "-F", "--config", config), directory.resolve("log"));
+        process.start(PeerSystem.command("prosody", "-F", "--config", config), directory.resolve("log"));
         process.awaitPort(clients());
         process.awaitPort(components());
     }

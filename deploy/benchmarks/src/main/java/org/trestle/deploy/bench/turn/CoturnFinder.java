@@ -7,31 +7,18 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Finds the coturn installations to measure. An executable that is reachable under several paths is measured once.
  * Different executables are all measured, even if they have the same version.
  */
 final class CoturnFinder {
-    private static final String PROGRAM = "turnserver";
-
     private CoturnFinder() {}
-
-    /** Returns the executables in the usual locations: Debian's package, then a local build, then the path. */
-    static List<Path> usual(String path) {
-        return Stream.concat(
-                        Stream.of("/usr/bin", "/usr/local/bin"),
-                        Stream.of(path.split(":")).filter(part -> !part.isEmpty()))
-                .map(directory -> Path.of(directory, PROGRAM))
-                .filter(Files::isExecutable)
-                .toList();
-    }
 
     /**
      * Returns the servers to measure, in order.
      *
-     * @param usual discovered executables; those that do not run are skipped
+     * @param usual the executables that are measured by default; those that do not run are skipped
      * @param named explicitly requested executables; one that is not coturn causes an {@link IllegalArgumentException}
      */
     static List<CoturnServer> of(List<Path> usual, List<Path> named, Path scratch) throws IOException {

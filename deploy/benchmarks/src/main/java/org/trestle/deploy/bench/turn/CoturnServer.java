@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.trestle.deploy.bench.PeerSystem;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.deploy.bench.server.BenchmarkCertificate;
 
@@ -15,8 +16,6 @@ import org.trestle.deploy.bench.server.BenchmarkCertificate;
 final class CoturnServer implements TurnBenchmarkServer {
     private static final int PLAIN = 23478;
     private static final int SECURED = 25349;
-
-    private static final Path DEBIAN = Path.of("/usr/bin/turnserver");
 
     /** Matches the version number, optionally preceded by the program name. */
     private static final Pattern RELEASE = Pattern.compile("^(?i:coturn[ -]*|turnserver[ -]*)?v?(\\d+\\.[0-9.]*\\d)");
@@ -56,9 +55,7 @@ final class CoturnServer implements TurnBenchmarkServer {
      */
     @Override
     public String version() {
-        String debian = program.equals(DEBIAN)
-                ? ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", "coturn")
-                : "";
+        String debian = program.equals(PeerSystem.TURNSERVER) ? PeerSystem.version("coturn") : "";
         return debian.isEmpty() ? "(" + program + ")" : "(Debian " + debian + ")";
     }
 

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.trestle.deploy.bench.BenchmarkArguments;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.HostDescription;
+import org.trestle.deploy.bench.PeerSystem;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 
@@ -37,7 +38,7 @@ public final class TurnBench {
               --seconds N       duration of each measurement (default 4)
               --alone           measure only Trestle and the programs given with --coturn
               --coturn PROGRAM  also measure this turnserver; the environment variable COTURN has the same effect.
-                                Debian's coturn and one in /usr/local/bin or on the PATH are measured by default
+                                The coturn of Debian 13 is measured by default, which needs root
               --only WORDS      run only the workloads whose titles contain these words
               --output DIR      directory for the page (default deploy/target/bench)
               --redraw          regenerate the page from DIR/turn.tsv without measuring
@@ -119,11 +120,10 @@ public final class TurnBench {
         if (!variable.isEmpty()) {
             named.add(Path.of(variable));
         }
-        String path = System.getenv().getOrDefault("PATH", "");
         List<CoturnServer> found =
-                CoturnFinder.of(options.peers ? CoturnFinder.usual(path) : List.of(), named, scratch);
+                CoturnFinder.of(options.peers ? List.of(PeerSystem.TURNSERVER) : List.of(), named, scratch);
         if (found.isEmpty() && options.peers) {
-            System.out.println("coturn was not found; install it with: deploy/bench --install");
+            System.out.println("coturn could not be run; as root, install it with: deploy/bench --install");
         }
         return found;
     }

@@ -70,13 +70,6 @@ final class CoturnFinderTest {
     }
 
     @Test
-    void theUsualPlacesAreThoseOfDebianAndOfThePath() throws Exception {
-        Path mine = program("turnserver", "4.6.1", OLD_OPTIONS);
-        assertTrue(CoturnFinder.usual("/nowhere::" + directory).contains(mine));
-        assertFalse(CoturnFinder.usual("/nowhere").contains(mine));
-    }
-
-    @Test
     void removedOptionsAreNotPassed() throws Exception {
         BenchmarkCertificate keys = new BenchmarkCertificate(directory.resolve("cert"), directory.resolve("key"));
         CoturnServer old = new CoturnServer(program("a", "4.6.1", OLD_OPTIONS), "old", directory);
