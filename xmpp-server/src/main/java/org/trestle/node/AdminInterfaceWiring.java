@@ -34,8 +34,8 @@ import org.trestle.operations.web.WebServerSubsystem;
 import org.trestle.operations.web.WebService;
 import org.trestle.operations.xmpp.XmppSharedPortProtocol;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.ports.NodePublicHostnameStore;
 import org.trestle.runtime.shell.ConsoleException;
@@ -79,15 +79,18 @@ final class AdminInterfaceWiring {
 
     /** Builds the interfaces. They serve the commands, routes and protocols that have been added before. */
     InterfaceCapability.Parts interfaces() throws ConsoleException {
-        CommandDispatcher commands = new CommandDispatcher(node.hooks().commands());
+        CommandCatalog commands = node.hooks().commands();
         new NodePublicHostnameStore(cluster).publish(config.node().publicName(), runtime.timers);
-        WebService.Dependencies webDependencies = webDependencies(commands.commands());
+        WebService.Dependencies webDependencies = webDependencies(commands);
         WebService web = new WebService(webDependencies);
         routes = web.server().routes();
         monitoring.reachability.observe(web.server());
 
-        return new InterfaceCapability.Parts(
-                List.of(new WebServerSubsystem(web), edgeTunnels(webDependencies), sharedPort(web), ssh(commands)));
+        return new InterfaceCapability.Parts(List.of(
+                new WebServerSubsystem(web),
+                edgeTunnels(webDependencies),
+                sharedPort(web),
+                ssh(new CommandDispatcher(commands))));
     }
 
     /** Returns the routes of the HTTPS server, once it is installed. */
@@ -95,7 +98,7 @@ final class AdminInterfaceWiring {
         return routes;
     }
 
-    private WebService.Dependencies webDependencies(List<ConsoleCommand<?>> commands) {
+    private WebService.Dependencies webDependencies(CommandCatalog commands) {
         AdminAuthenticator administrators = new AdminAuthenticator(
                 new AdminAuthenticator.Dependencies(
                         cluster.tables(),

@@ -16,8 +16,8 @@ import org.trestle.operations.cluster.ReadinessMonitor;
 import org.trestle.operations.cluster.StartupWait;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Subsystem;
 import org.trestle.runtime.pki.PkiException;
 import org.trestle.runtime.pki.PkiFileResolvingTerminal;
@@ -29,6 +29,12 @@ import org.trestle.runtime.shell.ConsoleServer;
 /** A complete node. It builds and wires its parts in order, and stops them in reverse order. */
 final class Node implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Node.class);
+
+    /**
+     * The commands that are built at the start, because they must not be slow when a node or a site fails or drains. The cache
+     * of {@code trestle prepare} then has them too. Each one brings its group, such as the other commands of a drain.
+     */
+    private static final List<String> PRELOADED_COMMANDS = List.of("node drain", "site drain", "xmpp cluster status");
 
     private final ReverseOrderCloser started = new ReverseOrderCloser();
     private final StartupWait startup = new StartupWait();
@@ -108,13 +114,12 @@ final class Node implements AutoCloseable {
         NodeAuthentication access = core.access;
         XmppAndTurnWiring services = core.services;
         List<Subsystem> subsystems = core.installCapabilities();
-        List<ConsoleCommand<?>> all = core.context.hooks().commands();
+        CommandCatalog all = core.context.hooks().commands();
         commands = new CommandDispatcher(
-                options.isDevelopment()
-                        ? all.stream()
-                                .<ConsoleCommand<?>>map(new DevRestrictions(services.service, config)::applyTo)
-                                .toList()
-                        : all);
+                options.isDevelopment() ? all.map(new DevRestrictions(services.service, config)::applyTo) : all);
+        for (String words : PRELOADED_COMMANDS) {
+            Objects.requireNonNull(commands.find(List.of(words.split(" "))), words);
+        }
         routes = core.remote.routes();
         accounts = access.accounts;
         cluster = runtime.cluster;

@@ -134,7 +134,6 @@ final class NodeRuntime {
         // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        Capabilities.commands(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
         timers = wrapTimers.apply(cluster.timers());
         started.add("cluster", () -> await(cluster.close()));

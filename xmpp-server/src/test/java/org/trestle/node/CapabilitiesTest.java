@@ -84,7 +84,7 @@ final class CapabilitiesTest {
         for (String words : commands) {
             CommandDefinition<NodeContext, ?> command =
                     CommandDefinition.change(words, "", "", (node, request) -> Confirmation.of(words));
-            builder.commands(() -> List.<CommandDefinition<NodeContext, ?>>of(command), node -> node);
+            builder.commands(words, () -> List.<CommandDefinition<NodeContext, ?>>of(command), node -> node);
         }
         return builder;
     }

@@ -36,6 +36,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.runtime.console.ApiCommandCall;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.RecordingTerminal;
@@ -72,7 +73,7 @@ final class CommandRouteTest {
             }
             return Confirmation.of("at last");
         }));
-        server = new TestHttpServer(new CommandRoute(verbs, adminAccounts.administrators, executor));
+        server = new TestHttpServer(new CommandRoute(CommandCatalog.of(verbs), adminAccounts.administrators, executor));
         post("xmpp/domain", "{\"domain-name\":\"example.com\"}");
     }
 

@@ -168,6 +168,7 @@ import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.NodeConfig;
 import org.trestle.runtime.console.CommandDefinition;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.CommandGroup;
 import org.trestle.runtime.console.DiagnosticFinding;
 import org.trestle.runtime.console.UserNameArguments;
 import org.trestle.runtime.network.AdvertisedAddress;
@@ -525,7 +526,7 @@ final class FakeNode extends FakeMembership implements XmppAdminOperations {
             Executable earlier = installers.getOrDefault(capability, () -> {});
             installers.put(capability, () -> {
                 earlier.execute();
-                node.hooks().addCommands(definitions, executor, null);
+                node.hooks().addCommands(CommandGroup.of(CommandDefinition.bind(definitions, executor)), executor);
             });
         }
     }

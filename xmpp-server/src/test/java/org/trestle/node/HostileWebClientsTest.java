@@ -32,6 +32,7 @@ import org.trestle.feature.apiv1.ApiV1Route;
 import org.trestle.feature.turn.external.ExternalTurnServerStore;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.operations.web.TestHttpServer;
+import org.trestle.runtime.console.CommandCatalog;
 
 /** Tests the web server with requests that no browser or legitimate script would send. */
 @Timeout(120)
@@ -61,7 +62,7 @@ final class HostileWebClientsTest {
         server = new TestHttpServer(
                 new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5)),
                 new LoginRoute(adminAccounts.administrators),
-                new CommandRoute(node.commands().commands(), adminAccounts.administrators, executor),
+                new CommandRoute(CommandCatalog.of(node.commands().commands()), adminAccounts.administrators, executor),
                 new ApiV1Route(parts, adminAccounts.administrators, executor));
     }
 

@@ -28,6 +28,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.feature.apiv1.ApiV1OpenApiWriter;
 import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.shell.ConsoleException;
 
@@ -49,8 +50,8 @@ final class OpenApiTest {
         List<ConsoleCommand<?>> reached = new ArrayList<>();
         commands.forEach(command -> reached.add(reached(command)));
         server = new TestHttpServer(
-                new OpenApiRoute(commands, ApiV1OpenApiWriter::writePaths),
-                new CommandRoute(reached, accounts.administrators, executor));
+                new OpenApiRoute(CommandCatalog.of(commands), ApiV1OpenApiWriter::writePaths),
+                new CommandRoute(CommandCatalog.of(reached), accounts.administrators, executor));
         document = JsonTree.of(server.get("/api/openapi.json").body());
     }
 

@@ -77,9 +77,8 @@ final class SupportTest {
     @Test
     void aCommandThatWaitsDelaysNoOther() throws Exception {
         CompletableFuture<String> secondRan = new CompletableFuture<>();
-        OutputFields<String> text = OutputFields.<String>of()
-                .with("text", OutputSchema.TEXT, each -> each)
-                .withText(each -> each);
+        OutputFields<String> text = OutputFields.of(
+                fields -> fields.with("text", OutputSchema.TEXT, each -> each).withText(each -> each));
         CommandDispatcher collected = new CommandDispatcher(List.of(
                 ConsoleCommand.readOnly(
                         "first",

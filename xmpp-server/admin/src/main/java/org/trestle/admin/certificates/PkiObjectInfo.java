@@ -28,8 +28,8 @@ record PkiObjectInfo(
     private record CertificateInfo(
             String subject, String issuer, String serial, Instant from, Instant until, String sha256) {}
 
-    static final OutputFields<PkiObjectInfo> FIELDS = OutputFields.<PkiObjectInfo>of()
-            .optional("Request for", "subject", OutputSchema.TEXT, PkiObjectInfo::requestFor)
+    static final OutputFields<PkiObjectInfo> FIELDS = OutputFields.of(fields -> fields.optional(
+                    "Request for", "subject", OutputSchema.TEXT, PkiObjectInfo::requestFor)
             .optional("Subject", "subject", OutputSchema.TEXT, part(CertificateInfo::subject))
             .optional("Subject alternative names", "names", OutputSchema.list(OutputSchema.TEXT), PkiObjectInfo::names)
             .optional("Issuer", "issuer", OutputSchema.TEXT, part(CertificateInfo::issuer))
@@ -37,7 +37,7 @@ record PkiObjectInfo(
             .optional("Valid from", "validFrom", OutputSchema.TEXT, part(CertificateInfo::from))
             .optional("Valid until", "validUntil", OutputSchema.TEXT, part(CertificateInfo::until))
             .optional("SHA-256", "sha256", OutputSchema.TEXT, part(CertificateInfo::sha256))
-            .optional("Holds", "holds", OutputSchema.TEXT, PkiObjectInfo::description);
+            .optional("Holds", "holds", OutputSchema.TEXT, PkiObjectInfo::description));
 
     private static OutputFields.Getter<PkiObjectInfo, Object> part(OutputFields.Getter<CertificateInfo, Object> part) {
         return held -> held.certificate() == null ? null : part.of(held.certificate());

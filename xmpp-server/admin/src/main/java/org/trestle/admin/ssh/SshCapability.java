@@ -8,7 +8,7 @@ import org.trestle.admin.capability.Capability;
 public final class SshCapability {
     public static final Capability<SshCommands.Dependencies> DECLARATION = Capability.builder(
                     SshCommands.Dependencies.class)
-            .commands(SshCommands::definitions, (node, parts) -> new SshCommands(parts))
+            .commands("user", SshCommands::definitions, (node, parts) -> new SshCommands(parts))
             .table("operators.ssh", CONFIGURATION)
             .build();
 

@@ -29,11 +29,11 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class SshCommands {
     private record SshStatus(String state, int port, String fingerprint, List<String> names) {}
 
-    private static final OutputFields<SshStatus> STATUS = OutputFields.<SshStatus>of()
-            .with("SSH", "state", OutputSchema.TEXT, SshStatus::state)
-            .with("Port", "port", OutputSchema.NUMBER, SshStatus::port)
-            .with("Key of this node", "fingerprint", OutputSchema.TEXT, SshStatus::fingerprint)
-            .with("Accounts", "accounts", OutputSchema.list(OutputSchema.TEXT), SshStatus::names);
+    private static final OutputFields<SshStatus> STATUS =
+            OutputFields.of(fields -> fields.with("SSH", "state", OutputSchema.TEXT, SshStatus::state)
+                    .with("Port", "port", OutputSchema.NUMBER, SshStatus::port)
+                    .with("Key of this node", "fingerprint", OutputSchema.TEXT, SshStatus::fingerprint)
+                    .with("Accounts", "accounts", OutputSchema.list(OutputSchema.TEXT), SshStatus::names));
 
     /**
      * An SSH public key, for display.
@@ -42,10 +42,10 @@ public final class SshCommands {
      */
     private record Key(String fingerprint, String kind, String comment, String line) {}
 
-    private static final OutputFields<Key> KEY = OutputFields.<Key>of()
-            .with("fingerprint", OutputSchema.TEXT, Key::fingerprint)
-            .with("kind", OutputSchema.TEXT, Key::kind)
-            .with("comment", OutputSchema.TEXT, Key::comment);
+    private static final OutputFields<Key> KEY =
+            OutputFields.of(fields -> fields.with("fingerprint", OutputSchema.TEXT, Key::fingerprint)
+                    .with("kind", OutputSchema.TEXT, Key::kind)
+                    .with("comment", OutputSchema.TEXT, Key::comment));
     private static final OutputFields<List<Key>> KEYS = OutputFields.lines(
             "keys",
             KEY,

@@ -8,10 +8,10 @@ import org.trestle.xmpp.endpoint.Backlog;
 public final class BacklogOutput {
     public static final String NAME = "lastingBacklog";
 
-    public static final OutputFields<Backlog> FIELDS = OutputFields.<Backlog>of()
-            .optional("stanzas", OutputSchema.NUMBER, each -> each.stanzas() == 0 ? null : each.stanzas())
+    public static final OutputFields<Backlog> FIELDS = OutputFields.of(fields -> fields.optional(
+                    "stanzas", OutputSchema.NUMBER, each -> each.stanzas() == 0 ? null : each.stanzas())
             .with("bytes", OutputSchema.NUMBER, Backlog::bytes)
-            .with("ageMillis", OutputSchema.NUMBER, each -> each.age().toMillis());
+            .with("ageMillis", OutputSchema.NUMBER, each -> each.age().toMillis()));
 
     private BacklogOutput() {}
 }

@@ -23,7 +23,9 @@ import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 import org.trestle.runtime.config.ConfigurationException;
 import org.trestle.runtime.config.Options;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.CommandGroup;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.DiagnosticFinding.Layer;
 import org.trestle.runtime.console.HealthCheckCategory;
@@ -63,10 +65,25 @@ public final class Capability<P> {
     public record AlarmType(
             String type, String meaning, Layer layer, Set<HealthCheckCategory> stops, boolean checkedByDoctor) {}
 
+    private record DeclaredCommands<T>(String prefixes, Supplier<List<CommandDefinition<T, ?>>> definitions) {
+        CommandGroup boundTo(T executor, @Nullable String helpAfter) {
+            return CommandGroup.lazy(prefixes, () -> CommandDefinition.bind(definitions.get(), executor), helpAfter);
+        }
+
+        CommandGroup unbound(@Nullable String helpAfter) {
+            return CommandGroup.lazy(
+                    prefixes,
+                    () -> definitions.get().stream()
+                            .<ConsoleCommand<?>>map(CommandDefinition::unbound)
+                            .toList(),
+                    helpAfter);
+        }
+    }
+
     private final List<BiConsumer<List<Feature>, NodeParts>> features;
     private final List<BiConsumer<NodeContext, P>> installSteps;
     private final @Nullable String helpAfter;
-    private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands;
+    private final List<DeclaredCommands<?>> commands;
     private final List<OptionCheck> optionChecks;
     private final List<String> optionSections;
     private final Map<String, TableKind> tables;
@@ -183,17 +200,11 @@ public final class Capability<P> {
 
     /** Returns the commands of these capabilities in the order of help. They can be described, but not executed. */
     public static List<ConsoleCommand<?>> commandsOf(List<Capability<?>> capabilities) {
-        return CommandGroup.inHelpOrder(
-                capabilities.stream().map(Capability::unboundCommands).toList());
-    }
-
-    private CommandGroup unboundCommands() {
-        return new CommandGroup(
-                commands.stream()
-                        .<CommandDefinition<?, ?>>flatMap(group -> group.get().stream())
-                        .<ConsoleCommand<?>>map(CommandDefinition::unbound)
-                        .toList(),
-                helpAfter);
+        return new CommandCatalog(capabilities.stream()
+                        .flatMap(capability ->
+                                capability.commands.stream().map(group -> group.unbound(capability.helpAfter)))
+                        .toList())
+                .all();
     }
 
     /** Adds the commands and the other running parts to the node's hooks, in the order of their declaration. */
@@ -238,7 +249,7 @@ public final class Capability<P> {
     public static final class Builder<P> {
         private final List<BiConsumer<List<Feature>, NodeParts>> features = new ArrayList<>();
         private final List<BiConsumer<NodeContext, P>> installSteps = new ArrayList<>();
-        private final List<Supplier<? extends List<? extends CommandDefinition<?, ?>>>> commands = new ArrayList<>();
+        private final List<DeclaredCommands<?>> commands = new ArrayList<>();
         private final List<OptionCheck> optionChecks = new ArrayList<>();
         private final List<String> optionSections = new ArrayList<>();
         private final Map<String, TableKind> tables = new HashMap<>();
@@ -281,23 +292,31 @@ public final class Capability<P> {
         }
 
         /**
-         * Adds a group of commands. The definitions are loaded on demand, because loading all of them would delay the start of
-         * a node.
+         * Adds a group of commands. The definitions are loaded at the first use of one of them, because loading all would
+         * delay the start of a node. The executor is created at the start, so it can answer other members at once.
          *
+         * @param prefixes the first words of the commands, as for {@link CommandGroup#lazy}
          * @param executor creates the object that executes them; if it is a {@link Subsystem}, the node also starts, checks and
          *     stops it
          */
         public <T> Builder<P> commands(
-                Supplier<List<CommandDefinition<T, ?>>> definitions, BiFunction<NodeContext, P, T> executor) {
-            commands.add(definitions);
-            return install((node, parts) ->
-                    node.hooks().addCommands(definitions.get(), executor.apply(node, parts), helpAfter));
+                String prefixes,
+                Supplier<List<CommandDefinition<T, ?>>> definitions,
+                BiFunction<NodeContext, P, T> executor) {
+            DeclaredCommands<T> declared = new DeclaredCommands<>(prefixes, definitions);
+            commands.add(declared);
+            return install((node, parts) -> {
+                T target = executor.apply(node, parts);
+                node.hooks().addCommands(declared.boundTo(target, helpAfter), target);
+            });
         }
 
         /** Adds a group of commands that need nothing but the context. */
         public <T> Builder<P> commands(
-                Supplier<List<CommandDefinition<T, ?>>> definitions, Function<NodeContext, T> executor) {
-            return commands(definitions, (node, parts) -> executor.apply(node));
+                String prefixes,
+                Supplier<List<CommandDefinition<T, ?>>> definitions,
+                Function<NodeContext, T> executor) {
+            return commands(prefixes, definitions, (node, parts) -> executor.apply(node));
         }
 
         /**

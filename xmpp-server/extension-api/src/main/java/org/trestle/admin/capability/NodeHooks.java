@@ -6,12 +6,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import org.trestle.admin.alarm.AlarmTracker;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.port.SharedPortProtocol;
-import org.trestle.runtime.console.CommandDefinition;
+import org.trestle.runtime.console.CommandCatalog;
+import org.trestle.runtime.console.CommandGroup;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.StateReadGuard;
 import org.trestle.runtime.console.Subsystem;
@@ -114,8 +114,8 @@ public final class NodeHooks {
     // The methods that the node calls.
 
     /** Adds commands that a capability has declared, and their executor too if it is a {@link Subsystem}. */
-    public <T> void addCommands(List<CommandDefinition<T, ?>> definitions, T executor, @Nullable String helpAfter) {
-        commandGroups.add(new CommandGroup(CommandDefinition.bind(definitions, executor), helpAfter));
+    public void addCommands(CommandGroup commands, Object executor) {
+        commandGroups.add(commands);
         executors.add(executor);
         if (executor instanceof Subsystem subsystem) {
             add(subsystem);
@@ -141,12 +141,10 @@ public final class NodeHooks {
         return List.copyOf(subsystems);
     }
 
-    /** Returns the commands that have been added so far, in the order of help. */
-    public List<ConsoleCommand<?>> commands() {
-        return CommandGroup.inHelpOrder(commandGroups).stream()
-                .<ConsoleCommand<?>>map(command -> userNames.applyTo(command).with(changeDetectors.apply(command)))
-                .map(stateGuard)
-                .toList();
+    /** Returns the commands that have been added so far, without building them. */
+    public CommandCatalog commands() {
+        return new CommandCatalog(commandGroups)
+                .map(command -> stateGuard.apply(userNames.applyTo(command).with(changeDetectors.apply(command))));
     }
 
     public List<AlarmTracker.Source> alarms() {

@@ -8,6 +8,7 @@ import org.trestle.feature.imports.MigrationDependencies;
 public final class MigrationCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .commands(
+                    "xmpp import, xmpp export",
                     MigrationCommands::definitions,
                     node -> new MigrationCommands(new MigrationDependencies(
                             node.cluster(),

@@ -7,6 +7,7 @@ public final class BackupCapability {
     public static final Capability<BackupCommands.Dependencies> DECLARATION = Capability.builder(
                     BackupCommands.Dependencies.class)
             .commands(
+                    "backup",
                     BackupCommands::definitions,
                     (node, parts) -> new BackupCommands(parts, node.hooks()::outsideContacts))
             .install((node, parts) -> node.hooks()

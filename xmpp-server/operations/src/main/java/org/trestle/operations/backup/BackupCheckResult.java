@@ -16,13 +16,13 @@ import org.trestle.runtime.console.OutputSchema;
  * @param heap the maximum heap size of a node on this host, in bytes
  */
 record BackupCheckResult(BackupSummary summary, long heap) {
-    private static final OutputFields<BackupManifest.Member> MEMBER = OutputFields.<BackupManifest.Member>of()
-            .with("name", OutputSchema.TEXT, BackupManifest.Member::name)
-            .with("address", OutputSchema.TEXT, BackupManifest.Member::cluster)
-            .with("certificate", OutputSchema.FLAG, member -> member.files() != null);
+    private static final OutputFields<BackupManifest.Member> MEMBER =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, BackupManifest.Member::name)
+                    .with("address", OutputSchema.TEXT, BackupManifest.Member::cluster)
+                    .with("certificate", OutputSchema.FLAG, member -> member.files() != null));
 
-    static final OutputFields<BackupCheckResult> FIELDS = OutputFields.<BackupCheckResult>of()
-            .with("usable", OutputSchema.FLAG, BackupCheckResult::fits)
+    static final OutputFields<BackupCheckResult> FIELDS = OutputFields.of(fields -> fields.with(
+                    "usable", OutputSchema.FLAG, BackupCheckResult::fits)
             .with("Backup of", "domains", OutputSchema.list(OutputSchema.TEXT), checked -> checked.summary.domains())
             .with("Made", "made", OutputSchema.TEXT, checked -> checked.createdAt())
             .with("version", OutputSchema.TEXT, checked -> checked.contents().version())
@@ -45,7 +45,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
                     OutputSchema.column(OutputSchema.TEXT),
                     checked -> MissingItems.orNull(checked.summary.gaps().describe()))
             .with("Result", "result", OutputSchema.TEXT, BackupCheckResult::result)
-            .exit(checked -> checked.fits() ? MissingItems.exitCode(checked.summary.missing()) : 1);
+            .exit(checked -> checked.fits() ? MissingItems.exitCode(checked.summary.missing()) : 1));
 
     private BackupManifest contents() {
         return summary.contents();

@@ -14,13 +14,13 @@ import org.trestle.runtime.console.OutputSchema;
  */
 public record BackupCommandResult(
         List<String> lines, @Nullable String file, List<String> missing) {
-    public static final OutputFields<BackupCommandResult> FIELDS = OutputFields.<BackupCommandResult>of()
-            .with("success", OutputSchema.FLAG, result -> true)
+    public static final OutputFields<BackupCommandResult> FIELDS = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, result -> true)
             .with("messages", OutputSchema.list(OutputSchema.TEXT), BackupCommandResult::lines)
             .optional("file", OutputSchema.TEXT, BackupCommandResult::file)
             .optional("missing", OutputSchema.list(OutputSchema.TEXT), result -> MissingItems.orNull(result.missing()))
             .withText(result -> MissingItems.text(result.lines(), result.missing()))
-            .exit(result -> MissingItems.exitCode(result.missing()));
+            .exit(result -> MissingItems.exitCode(result.missing())));
 
     public BackupCommandResult {
         lines = List.copyOf(lines);

@@ -11,16 +11,16 @@ import org.trestle.runtime.console.OutputSchema;
  * @param missing a description of each item that could not be restored
  */
 record RestoreResult(List<String> lines, List<String> commands, List<String> missing) {
-    static final OutputFields<RestoreResult> FIELDS = OutputFields.<RestoreResult>of()
-            .with("success", OutputSchema.FLAG, restored -> true)
-            .with("messages", OutputSchema.list(OutputSchema.TEXT), RestoreResult::lines)
-            .with("commands", OutputSchema.list(OutputSchema.TEXT), RestoreResult::commands)
-            .optional(
-                    "missing",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    restored -> MissingItems.orNull(restored.missing()))
-            .withText(RestoreResult::text)
-            .exit(restored -> MissingItems.exitCode(restored.missing()));
+    static final OutputFields<RestoreResult> FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, restored -> true)
+                    .with("messages", OutputSchema.list(OutputSchema.TEXT), RestoreResult::lines)
+                    .with("commands", OutputSchema.list(OutputSchema.TEXT), RestoreResult::commands)
+                    .optional(
+                            "missing",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            restored -> MissingItems.orNull(restored.missing()))
+                    .withText(RestoreResult::text)
+                    .exit(restored -> MissingItems.exitCode(restored.missing())));
 
     RestoreResult {
         lines = List.copyOf(lines);

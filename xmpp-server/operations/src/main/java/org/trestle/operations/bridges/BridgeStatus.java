@@ -139,8 +139,8 @@ public record BridgeStatus(
         }
     }
 
-    private static final OutputFields<Instance> INSTANCE = OutputFields.<Instance>of()
-            .optional("instance", OutputSchema.TEXT, Instance::name)
+    private static final OutputFields<Instance> INSTANCE = OutputFields.of(fields -> fields.optional(
+                    "instance", OutputSchema.TEXT, Instance::name)
             .with("host", OutputSchema.TEXT, Instance::host)
             .with("role", OutputSchema.TEXT, Instance::role)
             .optional("since", OutputSchema.TEXT, Instance::since)
@@ -148,46 +148,46 @@ public record BridgeStatus(
             .optional("participants", OutputSchema.NUMBER, each -> each.pool == null ? null : each.pool.participants())
             .optional("draining", OutputSchema.FLAG, each -> each.isDraining() ? true : null)
             .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Instance::lastingBacklog)
-            .optional("reason", OutputSchema.TEXT, Instance::reason);
+            .optional("reason", OutputSchema.TEXT, Instance::reason));
 
-    private static final OutputFields<Failover> FAILOVER = OutputFields.<Failover>of()
-            .with("at", OutputSchema.TEXT, Failover::at)
-            .with("cause", OutputSchema.TEXT, Failover::cause)
-            .with("from", OutputSchema.TEXT, Failover::from)
-            .optional("to", OutputSchema.TEXT, Failover::to);
+    private static final OutputFields<Failover> FAILOVER =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, Failover::at)
+                    .with("cause", OutputSchema.TEXT, Failover::cause)
+                    .with("from", OutputSchema.TEXT, Failover::from)
+                    .optional("to", OutputSchema.TEXT, Failover::to));
 
-    private static final OutputFields<Disconnect> DISCONNECT = OutputFields.<Disconnect>of()
-            .with("at", OutputSchema.TEXT, BridgeStatus::timeOf)
-            .with("cause", OutputSchema.TEXT, Disconnect::cause);
+    private static final OutputFields<Disconnect> DISCONNECT =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, BridgeStatus::timeOf)
+                    .with("cause", OutputSchema.TEXT, Disconnect::cause));
 
-    private static final OutputFields<Dependent> ROOM = OutputFields.<Dependent>of()
-            .with("room", OutputSchema.TEXT, each -> each.room().toString())
-            .with("home", OutputSchema.TEXT, Dependent::home)
-            .with("certain", OutputSchema.FLAG, Dependent::isCertain);
+    private static final OutputFields<Dependent> ROOM = OutputFields.of(
+            fields -> fields.with("room", OutputSchema.TEXT, each -> each.room().toString())
+                    .with("home", OutputSchema.TEXT, Dependent::home)
+                    .with("certain", OutputSchema.FLAG, Dependent::isCertain));
 
-    private static final OutputFields<OldSecretUsers.User> SECRET_USER = OutputFields.<OldSecretUsers.User>of()
-            .with("host", OutputSchema.TEXT, each -> each.use().host())
+    private static final OutputFields<OldSecretUsers.User> SECRET_USER = OutputFields.of(fields -> fields.with(
+                    "host", OutputSchema.TEXT, each -> each.use().host())
             .optional(
                     "instance",
                     OutputSchema.TEXT,
                     each -> each.use().instance().isEmpty() ? null : each.use().instance())
             .with("node", OutputSchema.TEXT, OldSecretUsers.User::node)
-            .with("connected", OutputSchema.FLAG, each -> each.use().isConnected());
+            .with("connected", OutputSchema.FLAG, each -> each.use().isConnected()));
 
-    private static final OutputFields<OldSecretUsers> ROTATION = OutputFields.<OldSecretUsers>of()
-            .with("since", OutputSchema.TEXT, each -> each.old().since())
-            .with(
-                    "oldFingerprint",
-                    OutputSchema.TEXT,
-                    each -> each.old().secret().fingerprint())
-            .with("users", OutputSchema.list(SECRET_USER), OldSecretUsers::users)
-            .optional(
-                    "unresponsive",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    each -> each.silentNodes().isEmpty() ? null : each.silentNodes());
+    private static final OutputFields<OldSecretUsers> ROTATION = OutputFields.of(
+            fields -> fields.with("since", OutputSchema.TEXT, each -> each.old().since())
+                    .with(
+                            "oldFingerprint",
+                            OutputSchema.TEXT,
+                            each -> each.old().secret().fingerprint())
+                    .with("users", OutputSchema.list(SECRET_USER), OldSecretUsers::users)
+                    .optional(
+                            "unresponsive",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            each -> each.silentNodes().isEmpty() ? null : each.silentNodes()));
 
-    private static final OutputFields<BridgeStatus> TEXT = OutputFields.<BridgeStatus>of()
-            .with("Address", "address", OutputSchema.TEXT, BridgeStatus::address)
+    private static final OutputFields<BridgeStatus> TEXT = OutputFields.of(fields -> fields.with(
+                    "Address", "address", OutputSchema.TEXT, BridgeStatus::address)
             .optional("Pool", "pool", OutputSchema.TEXT, BridgeStatus::poolText)
             .with(
                     "Instance",
@@ -215,10 +215,10 @@ public record BridgeStatus(
             .optional("Ping", "responseMillis", OutputSchema.TEXT, BridgeStatus::pingText)
             .optional("Disconnected", "lastDisconnect", OutputSchema.TEXT, BridgeStatus::disconnectText)
             .optional("Old secret", "rotation", OutputSchema.column(OutputSchema.TEXT), BridgeStatus::rotationLines)
-            .with("Failover", "failovers", OutputSchema.column(OutputSchema.TEXT), each -> each.history.lines());
+            .with("Failover", "failovers", OutputSchema.column(OutputSchema.TEXT), each -> each.history.lines()));
 
-    public static final OutputFields<BridgeStatus> FIELDS = OutputFields.<BridgeStatus>of()
-            .with("address", OutputSchema.TEXT, BridgeStatus::address)
+    public static final OutputFields<BridgeStatus> FIELDS = OutputFields.of(fields -> fields.with(
+                    "address", OutputSchema.TEXT, BridgeStatus::address)
             .optional("pool", OutputSchema.FLAG, each -> each.isPool ? true : null)
             .optional("outage", OutputSchema.TEXT, each -> each.outage == null ? null : each.outage.reason())
             .with("instances", OutputSchema.list(INSTANCE), BridgeStatus::instances)
@@ -246,7 +246,7 @@ public record BridgeStatus(
                     "unresponsive",
                     OutputSchema.list(OutputSchema.TEXT),
                     each -> each.history.silent().isEmpty() ? null : each.history.silent())
-            .withText(TEXT::text);
+            .withText(TEXT::text));
 
     static final OutputFields<List<BridgeStatus>> LIST =
             OutputFields.blocks("bridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");

@@ -21,12 +21,15 @@ import org.trestle.xmpp.policy.SessionBudgets;
 public final class CallBridgeCapability {
     public static final Capability<Journal> DECLARATION = Capability.builder(Journal.class)
             .commands(
+                    "xmpp callbridge",
                     CallBridgeCommands::definitions,
                     node -> new CallBridgeCommands(node.cluster(), node.callBridges(), node.settings()))
             .commands(
+                    "xmpp callbridge",
                     () -> SecretRotationCommands.definitions(SecretRotationCommands.Kind.CALL_BRIDGE),
                     node -> new SecretRotationCommands(SecretRotationCommands.Kind.CALL_BRIDGE, node))
             .commands(
+                    "xmpp callbridge",
                     BridgeInstanceCommands::definitions,
                     (node, journal) -> new BridgeInstanceCommands(
                             node.cluster(),
@@ -35,6 +38,7 @@ public final class CallBridgeCapability {
                             HostedCalls.of(node.hooks().parts()),
                             journal))
             .commands(
+                    "xmpp callbridge",
                     BridgePoolCommands::definitions,
                     node -> new BridgePoolCommands(
                             node.cluster(),

@@ -10,23 +10,23 @@ import org.trestle.xmpp.endpoint.TrafficSummary;
 
 /** Formats the traffic of a component for {@code xmpp callbridge status}. */
 final class TrafficOutput {
-    private static final OutputFields<Map.Entry<String, Long>> CAUSE = OutputFields.<Map.Entry<String, Long>>of()
-            .with("cause", OutputSchema.TEXT, Map.Entry::getKey)
-            .with("count", OutputSchema.NUMBER, Map.Entry::getValue);
+    private static final OutputFields<Map.Entry<String, Long>> CAUSE =
+            OutputFields.of(fields -> fields.with("cause", OutputSchema.TEXT, Map.Entry::getKey)
+                    .with("count", OutputSchema.NUMBER, Map.Entry::getValue));
 
-    private static final OutputFields<ResponseTimes> IQS = OutputFields.<ResponseTimes>of()
-            .with("answered", OutputSchema.NUMBER, ResponseTimes::answered)
-            .with("unanswered", OutputSchema.NUMBER, ResponseTimes::unanswered)
-            .optional("medianMillis", OutputSchema.NUMBER, times -> times.percentileMillis(0.5))
-            .optional("p99Millis", OutputSchema.NUMBER, times -> times.percentileMillis(0.99))
-            .optional("maxMillis", OutputSchema.NUMBER, times -> times.percentileMillis(1));
+    private static final OutputFields<ResponseTimes> IQS =
+            OutputFields.of(fields -> fields.with("answered", OutputSchema.NUMBER, ResponseTimes::answered)
+                    .with("unanswered", OutputSchema.NUMBER, ResponseTimes::unanswered)
+                    .optional("medianMillis", OutputSchema.NUMBER, times -> times.percentileMillis(0.5))
+                    .optional("p99Millis", OutputSchema.NUMBER, times -> times.percentileMillis(0.99))
+                    .optional("maxMillis", OutputSchema.NUMBER, times -> times.percentileMillis(1)));
 
-    static final OutputFields<TrafficSummary> FIELDS = OutputFields.<TrafficSummary>of()
-            .with("toBridge", OutputSchema.NUMBER, TrafficSummary::toBridge)
+    static final OutputFields<TrafficSummary> FIELDS = OutputFields.of(fields -> fields.with(
+                    "toBridge", OutputSchema.NUMBER, TrafficSummary::toBridge)
             .with("fromBridge", OutputSchema.NUMBER, TrafficSummary::fromBridge)
             .with("returned", OutputSchema.list(CAUSE), traffic -> largestFirst(traffic.returned()))
             .with("returnedToBridge", OutputSchema.list(CAUSE), traffic -> largestFirst(traffic.returnedToBridge()))
-            .with("iqs", IQS, TrafficSummary::iqs);
+            .with("iqs", IQS, TrafficSummary::iqs));
 
     private TrafficOutput() {}
 

@@ -24,11 +24,12 @@ public final class CertificateCapability {
     public static final String CLIENT_CA_UNUSABLE = "clientCaUnusable";
 
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(PkiCommands::definitions, (node, parts) -> new PkiCommands(node.settings(), parts.files()))
+            .commands("pki", PkiCommands::definitions, (node, parts) -> new PkiCommands(node.settings(), parts.files()))
             .commands(
+                    "pki usage",
                     CertificateUsageCommands::definitions,
                     (node, parts) -> new CertificateUsageCommands(node.cluster(), parts.uses(), parts.queries()))
-            .commands(AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
+            .commands("pki acme", AcmeCommands::definitions, (node, parts) -> new AcmeCommands(parts.acme()))
             // A rollback leaves ACME certificates unchanged, because the one in the backup might have expired.
             .table(".acme", DURABLE_STATE)
             .liveTable(

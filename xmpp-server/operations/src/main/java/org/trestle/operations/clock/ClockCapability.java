@@ -9,6 +9,7 @@ import org.trestle.store.replica.FutureDateRepair;
 public final class ClockCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "xmpp clock",
                     ClockCommands::definitions,
                     (node, parts) -> new ClockCommands(node.cluster(), parts.time(), parts.repair()))
             .alarm(

@@ -35,15 +35,15 @@ public final class ClockCommands {
             @Nullable Instant futureDate,
             boolean repairing) {}
 
-    private static final OutputFields<MemberClock> CLOCK = OutputFields.<MemberClock>of()
-            .with("node", OutputSchema.TEXT, MemberClock::name)
-            .optional(
-                    "aheadSeconds",
-                    OutputSchema.NUMBER,
-                    clock -> clock.offset == null ? null : clock.offset.toSeconds());
+    private static final OutputFields<MemberClock> CLOCK =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, MemberClock::name)
+                    .optional(
+                            "aheadSeconds",
+                            OutputSchema.NUMBER,
+                            clock -> clock.offset == null ? null : clock.offset.toSeconds()));
 
-    private static final OutputFields<Report> REPORT = OutputFields.<Report>of()
-            .with("Cluster time", "time", OutputSchema.TEXT, report -> seconds(report.status.time()))
+    private static final OutputFields<Report> REPORT = OutputFields.of(fields -> fields.with(
+                    "Cluster time", "time", OutputSchema.TEXT, report -> seconds(report.status.time()))
             .with(
                     "Confirmed up to",
                     "confirmed",
@@ -60,7 +60,7 @@ public final class ClockCommands {
                     "futureArchiveDate",
                     OutputSchema.TEXT,
                     report -> report.futureDate == null ? null : seconds(report.futureDate))
-            .optional("Repair of dates", "repair", OutputSchema.TEXT, report -> report.repairing ? "running" : null);
+            .optional("Repair of dates", "repair", OutputSchema.TEXT, report -> report.repairing ? "running" : null));
 
     private final Cluster cluster;
     private final ClusterTime time;

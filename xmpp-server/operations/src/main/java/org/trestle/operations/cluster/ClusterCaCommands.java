@@ -37,18 +37,18 @@ public final class ClusterCaCommands {
 
     private record Report(ClusterCertificates.Status status, List<Member> members) {}
 
-    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
-            .with("node", OutputSchema.TEXT, Member::name)
-            .optional(
-                    "validUntil",
-                    OutputSchema.TEXT,
-                    member -> member.certificate == null ? null : member.certificate.validUntil())
-            .with("current", OutputSchema.FLAG, Member::isCurrent);
+    private static final OutputFields<Member> MEMBER =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, Member::name)
+                    .optional(
+                            "validUntil",
+                            OutputSchema.TEXT,
+                            member -> member.certificate == null ? null : member.certificate.validUntil())
+                    .with("current", OutputSchema.FLAG, Member::isCurrent));
 
-    private static final OutputFields<Report> REPORT = OutputFields.<Report>of()
-            .with("Authority", "fingerprint", OutputSchema.TEXT, report -> report.status.authority())
-            .with("Valid until", "validUntil", OutputSchema.TEXT, report -> report.status.authorityValidUntil())
-            .with("Certificates", "certificates", OutputSchema.column(MEMBER), Report::members);
+    private static final OutputFields<Report> REPORT = OutputFields.of(
+            fields -> fields.with("Authority", "fingerprint", OutputSchema.TEXT, report -> report.status.authority())
+                    .with("Valid until", "validUntil", OutputSchema.TEXT, report -> report.status.authorityValidUntil())
+                    .with("Certificates", "certificates", OutputSchema.column(MEMBER), Report::members));
 
     private final Cluster cluster;
     private final ClusterCertificates certificates;

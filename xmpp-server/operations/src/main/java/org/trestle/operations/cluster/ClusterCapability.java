@@ -30,6 +30,7 @@ public final class ClusterCapability {
 
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "xmpp cluster",
                     ClusterCommands::definitions,
                     (node, parts) -> new ClusterCommands(
                             node.cluster(),
@@ -41,13 +42,18 @@ public final class ClusterCapability {
                             new NodeInvitationCreators(node),
                             parts.afterJoin()))
             .commands(
+                    "xmpp cluster",
                     MachineCommands::definitions,
                     (node, parts) -> new MachineCommands(node.cluster(), parts.machines(), parts.ownAddress()))
             .commands(
+                    "xmpp cluster ca",
                     ClusterCaCommands::definitions,
                     (node, parts) -> new ClusterCaCommands(
                             node.cluster(), parts.certificates(), parts.clusterKey(), node.capabilities()))
-            .commands(SecretCommands::definitions, node -> new SecretCommands(node, node.capabilities()))
+            .commands(
+                    "xmpp cluster secrets",
+                    SecretCommands::definitions,
+                    node -> new SecretCommands(node, node.capabilities()))
             .install(NodeInvitationCreators::install)
             .liveTable(
                     NodeInvitationCreators.TABLE,

@@ -60,8 +60,7 @@ public final class ClusterCommands implements Subsystem {
     private record Fingerprint(
             StateFingerprint state, @Nullable LogEnd logEnd) {}
 
-    private static final OutputFields<Fingerprint> FINGERPRINT = OutputFields.<Fingerprint>of()
-            .with(
+    private static final OutputFields<Fingerprint> FINGERPRINT = OutputFields.of(fields -> fields.with(
                     "Applied",
                     "applied",
                     OutputSchema.NUMBER,
@@ -80,7 +79,7 @@ public final class ClusterCommands implements Subsystem {
                     "Last log entry",
                     "lastLogEntry",
                     OutputSchema.NUMBER,
-                    shown -> shown.logEnd() == null ? null : shown.logEnd().index());
+                    shown -> shown.logEnd() == null ? null : shown.logEnd().index()));
 
     /**
      * An invitation to join.
@@ -89,8 +88,7 @@ public final class ClusterCommands implements Subsystem {
      */
     private record InviteResult(Membership.Invitation invitation, NodeAddress memberAddress) {}
 
-    private static final OutputFields<InviteResult> INVITED = OutputFields.<InviteResult>of()
-            .with(
+    private static final OutputFields<InviteResult> INVITED = OutputFields.of(fields -> fields.with(
                     "Token",
                     "token",
                     OutputSchema.TEXT,
@@ -105,7 +103,7 @@ public final class ClusterCommands implements Subsystem {
                     "command",
                     OutputSchema.TEXT,
                     invited -> "xmpp cluster join " + invited.memberAddress() + " "
-                            + invited.invitation().token());
+                            + invited.invitation().token()));
 
     private final Cluster cluster;
     private final Membership membership;

@@ -62,42 +62,40 @@ public record ClusterReport(
     private static final String RELOCATION_ADVICE =
             "If the addresses of the nodes have changed, run \"xmpp cluster relocate NAME=ADDRESS…\" on each of them.";
 
-    private static final OutputFields<ClusterReport> QUORUM = OutputFields.<ClusterReport>of()
-            .with("up", OutputSchema.NUMBER, report -> report.status().votersUp())
+    private static final OutputFields<ClusterReport> QUORUM = OutputFields.of(fields -> fields.with(
+                    "up", OutputSchema.NUMBER, report -> report.status().votersUp())
             .with("voters", OutputSchema.NUMBER, report -> report.status().voters())
             .with("mayLose", OutputSchema.NUMBER, report -> report.status().failureTolerance())
-            .with("words", OutputSchema.TEXT, ClusterReport::quorum);
+            .with("words", OutputSchema.TEXT, ClusterReport::quorum));
 
     private static final OutputFields<ReplicatedStateMemoryUsage.Part> PART =
-            OutputFields.<ReplicatedStateMemoryUsage.Part>of()
-                    .with("name", OutputSchema.TEXT, ReplicatedStateMemoryUsage.Part::name)
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, ReplicatedStateMemoryUsage.Part::name)
                     .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::bytes)
-                    .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::limit);
+                    .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage.Part::limit));
 
-    private static final OutputFields<ReplicatedStateMemoryUsage> MEMORY = OutputFields.<ReplicatedStateMemoryUsage>of()
-            .with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::bytes)
-            .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::limit)
-            .with("alarm", OutputSchema.FLAG, ReplicatedStateMemoryUsage::alarm)
-            .with("parts", OutputSchema.list(PART), ReplicatedStateMemoryUsage::parts);
+    private static final OutputFields<ReplicatedStateMemoryUsage> MEMORY =
+            OutputFields.of(fields -> fields.with("bytes", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::bytes)
+                    .with("limit", OutputSchema.NUMBER, ReplicatedStateMemoryUsage::limit)
+                    .with("alarm", OutputSchema.FLAG, ReplicatedStateMemoryUsage::alarm)
+                    .with("parts", OutputSchema.list(PART), ReplicatedStateMemoryUsage::parts));
 
-    private static final OutputFields<HistoryFork.Branch> BRANCH = OutputFields.<HistoryFork.Branch>of()
-            .with("nodes", OutputSchema.list(OutputSchema.TEXT), HistoryFork.Branch::names)
-            .with("entries", OutputSchema.NUMBER, HistoryFork.Branch::entries)
-            .with("time", OutputSchema.TEXT, HistoryFork.Branch::time);
+    private static final OutputFields<HistoryFork.Branch> BRANCH = OutputFields.of(
+            fields -> fields.with("nodes", OutputSchema.list(OutputSchema.TEXT), HistoryFork.Branch::names)
+                    .with("entries", OutputSchema.NUMBER, HistoryFork.Branch::entries)
+                    .with("time", OutputSchema.TEXT, HistoryFork.Branch::time));
 
-    private static final OutputFields<HistoryFork> HISTORIES = OutputFields.<HistoryFork>of()
-            .with("cause", OutputSchema.TEXT, fork -> fork.cause().name().toLowerCase(Locale.ROOT))
+    private static final OutputFields<HistoryFork> HISTORIES = OutputFields.of(fields -> fields.with(
+                    "cause", OutputSchema.TEXT, fork -> fork.cause().name().toLowerCase(Locale.ROOT))
             .with("own", BRANCH, HistoryFork::own)
-            .with("other", BRANCH, HistoryFork::other);
+            .with("other", BRANCH, HistoryFork::other));
 
-    private static final OutputFields<Clone> CLONE = OutputFields.<Clone>of()
-            .with("of", OutputSchema.TEXT, Clone::original)
-            .with("host", OutputSchema.TEXT, Clone::host);
+    private static final OutputFields<Clone> CLONE = OutputFields.of(fields ->
+            fields.with("of", OutputSchema.TEXT, Clone::original).with("host", OutputSchema.TEXT, Clone::host));
 
-    private static final OutputFields<AddressStatus> FLOATING_ADDRESS = OutputFields.<AddressStatus>of()
-            .with("address", OutputSchema.TEXT, AddressStatus::address)
-            .with("holders", OutputSchema.list(OutputSchema.TEXT), AddressStatus::holders)
-            .optional("problem", OutputSchema.TEXT, AddressStatus::problem);
+    private static final OutputFields<AddressStatus> FLOATING_ADDRESS =
+            OutputFields.of(fields -> fields.with("address", OutputSchema.TEXT, AddressStatus::address)
+                    .with("holders", OutputSchema.list(OutputSchema.TEXT), AddressStatus::holders)
+                    .optional("problem", OutputSchema.TEXT, AddressStatus::problem));
 
     /**
      * A member of the cluster.
@@ -110,8 +108,8 @@ public record ClusterReport(
             boolean draining,
             @Nullable BuildInfo build) {}
 
-    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
-            .with("id", OutputSchema.TEXT, member -> member.peer().id())
+    private static final OutputFields<Member> MEMBER = OutputFields.of(fields -> fields.with(
+                    "id", OutputSchema.TEXT, member -> member.peer().id())
             .with("name", OutputSchema.TEXT, member -> member.peer().name())
             .with("client", OutputSchema.TEXT, member -> member.peer().client())
             .with("cluster", OutputSchema.TEXT, member -> member.peer().cluster())
@@ -144,10 +142,10 @@ public record ClusterReport(
             .with(
                     "commit",
                     OutputSchema.TEXT,
-                    member -> member.build() == null ? null : member.build().commit());
+                    member -> member.build() == null ? null : member.build().commit()));
 
-    public static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
-            .with("state", OutputSchema.TEXT, ClusterReport::state)
+    public static final OutputFields<ClusterReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "state", OutputSchema.TEXT, ClusterReport::state)
             .with("clustered", OutputSchema.FLAG, report -> report.status().clustered())
             .optional("clusterId", OutputSchema.TEXT, report -> report.identity(ClusterIdentity::id))
             .optional("created", OutputSchema.TEXT, report -> report.identity(ClusterIdentity::created))
@@ -193,7 +191,7 @@ public record ClusterReport(
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
-            .exit(report -> report.checked() && !report.serves() ? CheckResult.EXIT_NOT_SERVING : 0);
+            .exit(report -> report.checked() && !report.serves() ? CheckResult.EXIT_NOT_SERVING : 0));
 
     private static @Nullable Long millis(@Nullable Duration time) {
         return time == null ? null : time.toMillis();

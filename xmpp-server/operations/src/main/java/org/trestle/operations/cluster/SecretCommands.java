@@ -26,9 +26,9 @@ public final class SecretCommands {
             "node-files",
             "replace the node's certificates for clients, its SSH host key, and the passwords and keys that its configuration file names");
 
-    private static final OutputFields<StoredSecret> SECRET = OutputFields.<StoredSecret>of()
-            .with("name", OutputSchema.TEXT, StoredSecret::name)
-            .with("advice", OutputSchema.TEXT, StoredSecret::advice);
+    private static final OutputFields<StoredSecret> SECRET =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, StoredSecret::name)
+                    .with("advice", OutputSchema.TEXT, StoredSecret::advice));
 
     private final NodeContext node;
     private final List<Capability<?>> capabilities;
@@ -58,11 +58,10 @@ public final class SecretCommands {
     }
 
     private static OutputFields<Report> fields(String automatic, String heading) {
-        return OutputFields.<Report>of()
-                .with(automatic, OutputSchema.list(SECRET), Report::automatic)
+        return OutputFields.<Report>of(fields -> fields.with(automatic, OutputSchema.list(SECRET), Report::automatic)
                 .with("remaining", OutputSchema.list(SECRET), Report::manual)
                 .withText(report -> heading + "\n" + lines(report.automatic()) + "Only you can replace these:\n"
-                        + lines(report.manual()));
+                        + lines(report.manual())));
     }
 
     /** Returns the kinds of secrets that the cluster has now, in the order of their declaration. */

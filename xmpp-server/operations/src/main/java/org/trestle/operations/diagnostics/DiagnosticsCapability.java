@@ -9,8 +9,12 @@ import org.trestle.runtime.console.CommandDispatcher;
 public final class DiagnosticsCapability {
     public static final Capability<SupportCommands.Dependencies> DECLARATION = Capability.builder(
                     SupportCommands.Dependencies.class)
-            .commands(Doctor::definitions, node -> new Doctor(node.hooks().subsystems()))
             .commands(
+                    "xmpp doctor",
+                    Doctor::definitions,
+                    node -> new Doctor(node.hooks().subsystems()))
+            .commands(
+                    "support bundle",
                     SupportCommands::definitions,
                     (node, parts) -> new SupportCommands(
                             new CommandDispatcher(node.hooks().commands()), parts))

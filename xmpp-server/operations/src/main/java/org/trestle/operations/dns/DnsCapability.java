@@ -6,7 +6,7 @@ import org.trestle.admin.capability.Capability;
 public final class DnsCapability {
     public static final Capability<DnsCommands.Dependencies> DECLARATION = Capability.builder(
                     DnsCommands.Dependencies.class)
-            .commands(DnsCommands::definitions, (node, parts) -> new DnsCommands(parts))
+            .commands("dns", DnsCommands::definitions, (node, parts) -> new DnsCommands(parts))
             .build();
 
     private DnsCapability() {}

@@ -59,8 +59,7 @@ public final class DnsCommands implements Subsystem {
      */
     private record DnsSettings(LocalDnsSettings state, List<String> systemResolvers) {}
 
-    private static final OutputFields<DnsSettings> SETTINGS = OutputFields.<DnsSettings>of()
-            .with(
+    private static final OutputFields<DnsSettings> SETTINGS = OutputFields.of(fields -> fields.with(
                     "Resolvers of this host",
                     "resolvers",
                     OutputSchema.list(OutputSchema.TEXT),
@@ -76,13 +75,13 @@ public final class DnsCommands implements Subsystem {
                     "Records of this node",
                     "records",
                     OutputSchema.column(OutputSchema.TEXT),
-                    shown -> shown.state().records());
+                    shown -> shown.state().records()));
 
-    private static final OutputFields<Record> RECORD = OutputFields.<Record>of()
-            .with("name", OutputSchema.TEXT, Record::getName)
-            .with("type", OutputSchema.TEXT, record -> Type.string(record.getType()))
-            .with("seconds", OutputSchema.NUMBER, Record::getTTL)
-            .with("data", OutputSchema.TEXT, Record::rdataToString);
+    private static final OutputFields<Record> RECORD =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Record::getName)
+                    .with("type", OutputSchema.TEXT, record -> Type.string(record.getType()))
+                    .with("seconds", OutputSchema.NUMBER, Record::getTTL)
+                    .with("data", OutputSchema.TEXT, Record::rdataToString));
 
     private static final OutputFields<List<Record>> RECORDS = OutputFields.lines(
             "records", RECORD, record -> TerminalEscaper.of(ZoneRecordFormat.format(record)), "nothing");
@@ -99,38 +98,37 @@ public final class DnsCommands implements Subsystem {
         }
     }
 
-    private static final OutputFields<ZoneRecord> LINE = OutputFields.<ZoneRecord>of()
-            .with("name", OutputSchema.TEXT, ZoneRecord::owner)
-            .with("type", OutputSchema.TEXT, ZoneRecord::type)
-            .with("seconds", OutputSchema.NUMBER, line -> ExpectedRecords.TTL_SECONDS)
-            .with("data", OutputSchema.TEXT, ZoneRecord::data);
+    private static final OutputFields<ZoneRecord> LINE =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, ZoneRecord::owner)
+                    .with("type", OutputSchema.TEXT, ZoneRecord::type)
+                    .with("seconds", OutputSchema.NUMBER, line -> ExpectedRecords.TTL_SECONDS)
+                    .with("data", OutputSchema.TEXT, ZoneRecord::data));
 
-    private static final OutputFields<Expected> EXPECTED = OutputFields.<Expected>of()
-            .with("records", OutputSchema.list(LINE), Expected::lines)
-            .optional(
-                    "optionalRecords",
-                    OutputSchema.list(LINE),
-                    expected -> expected.optional().isEmpty() ? null : expected.optional())
-            .with("browsers", OutputSchema.TEXT, Expected::browsers)
-            .withText(Expected::text);
+    private static final OutputFields<Expected> EXPECTED =
+            OutputFields.of(fields -> fields.with("records", OutputSchema.list(LINE), Expected::lines)
+                    .optional(
+                            "optionalRecords",
+                            OutputSchema.list(LINE),
+                            expected -> expected.optional().isEmpty() ? null : expected.optional())
+                    .with("browsers", OutputSchema.TEXT, Expected::browsers)
+                    .withText(Expected::text));
 
-    private static final OutputFields<ObservedFinding> SEEN = OutputFields.<ObservedFinding>of()
-            .with(
+    private static final OutputFields<ObservedFinding> SEEN = OutputFields.of(fields -> fields.with(
                     "stops",
                     OutputSchema.list(OutputSchema.TEXT),
                     seen -> seen.finding().stopped())
             .with("words", OutputSchema.TEXT, seen -> seen.finding().description())
             .with("cure", OutputSchema.TEXT, seen -> seen.finding().remedy())
             .with("nodes", OutputSchema.list(OutputSchema.TEXT), ObservedFinding::nodes)
-            .with("result", OutputSchema.TEXT, seen -> seen.finding().outcome().jsonName());
+            .with("result", OutputSchema.TEXT, seen -> seen.finding().outcome().jsonName()));
 
-    private static final OutputFields<Report> REPORT = OutputFields.<Report>of()
-            .with("success", OutputSchema.FLAG, Report::isOk)
+    private static final OutputFields<Report> REPORT = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, Report::isOk)
             .with("findings", OutputSchema.list(SEEN), Report::seen)
             .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), Report::unreachable)
             .with("result", OutputSchema.TEXT, report -> report.outcome().jsonName())
             .withText(DnsCommands::text)
-            .exit(report -> report.isOk() ? 0 : 1);
+            .exit(report -> report.isOk() ? 0 : 1));
 
     private final Dependencies dependencies;
     private final SecureRandom random = new SecureRandom();

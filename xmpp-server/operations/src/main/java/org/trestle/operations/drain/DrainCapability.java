@@ -8,9 +8,12 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 /** Declares the drains of nodes and of sites, and the restart slot. */
 public final class DrainCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(DrainCommands::definitions, (node, parts) -> new DrainCommands(parts.drain()))
-            .commands(RestartSlotCommands::definitions, DrainCapability::restartSlot)
-            .commands(SiteDrainCommands::definitions, (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
+            .commands("node", DrainCommands::definitions, (node, parts) -> new DrainCommands(parts.drain()))
+            .commands("node", RestartSlotCommands::definitions, DrainCapability::restartSlot)
+            .commands(
+                    "site",
+                    SiteDrainCommands::definitions,
+                    (node, parts) -> new SiteDrainCommands(siteDrain(node, parts)))
             .liveTable("draining", "It names nodes, and a restored cluster has new ones.")
             .alarm(DrainAlarms.SITE_DRAINING, "An operator has drained a site for maintenance. `about` is the site.")
             .alarm(

@@ -31,17 +31,17 @@ record NodeDrainReport(
         List<Duration> calls) {
     private static final int MAX_CALLS_SHOWN = 10;
 
-    private static final OutputFields<UnmovedComponent> UNMOVED = OutputFields.<UnmovedComponent>of()
-            .with("address", OutputSchema.TEXT, UnmovedComponent::domain)
-            .with(
-                    "state",
-                    OutputSchema.TEXT,
-                    each -> each.state().name().toLowerCase(Locale.ROOT).replace('_', '-'))
-            .with("calls", OutputSchema.NUMBER, UnmovedComponent::calls)
-            .with("description", OutputSchema.TEXT, UnmovedComponent::describe);
+    private static final OutputFields<UnmovedComponent> UNMOVED =
+            OutputFields.of(fields -> fields.with("address", OutputSchema.TEXT, UnmovedComponent::domain)
+                    .with(
+                            "state",
+                            OutputSchema.TEXT,
+                            each -> each.state().name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                    .with("calls", OutputSchema.NUMBER, UnmovedComponent::calls)
+                    .with("description", OutputSchema.TEXT, UnmovedComponent::describe));
 
-    static final OutputFields<NodeDrainReport> FIELDS = OutputFields.<NodeDrainReport>of()
-            .with("node", OutputSchema.TEXT, NodeDrainReport::node)
+    static final OutputFields<NodeDrainReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "node", OutputSchema.TEXT, NodeDrainReport::node)
             .with("draining", OutputSchema.FLAG, NodeDrainReport::draining)
             .with("leader", OutputSchema.FLAG, NodeDrainReport::leads)
             .with("sessions", OutputSchema.NUMBER, report -> report.streams().sessions())
@@ -58,7 +58,7 @@ record NodeDrainReport(
                     OutputSchema.list(OutputSchema.NUMBER),
                     report -> report.calls().stream().map(Duration::toMinutes).toList())
             .with("empty", OutputSchema.FLAG, NodeDrainReport::isEmpty)
-            .withText(NodeDrainReport::text);
+            .withText(NodeDrainReport::text));
 
     boolean isEmpty() {
         return isFinished() && streams.components() == 0;

@@ -36,21 +36,21 @@ public final class RestartSlotCommands implements Subsystem {
 
     private record Report(
             @Nullable String holder, List<String> incomplete, boolean incompleteHere, List<Alarm> blocked) {
-        static final OutputFields<Report> FIELDS = OutputFields.<Report>of()
-                .with("Held by", "holder", OutputSchema.TEXT, Report::holder)
-                .optional(
-                        "Incomplete",
-                        "incomplete",
-                        OutputSchema.TEXT,
-                        report -> report.incomplete().isEmpty() ? null : String.join("; ", report.incomplete()))
-                .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null)
-                .optional(
-                        "blocked",
-                        OutputSchema.TEXT,
-                        report -> report.blocked().isEmpty()
-                                ? null
-                                : report.blocked().get(0).description() + "; "
-                                        + report.blocked().get(0).remedy());
+        static final OutputFields<Report> FIELDS =
+                OutputFields.of(fields -> fields.with("Held by", "holder", OutputSchema.TEXT, Report::holder)
+                        .optional(
+                                "Incomplete",
+                                "incomplete",
+                                OutputSchema.TEXT,
+                                report -> report.incomplete().isEmpty() ? null : String.join("; ", report.incomplete()))
+                        .optional("incompleteHere", OutputSchema.FLAG, report -> report.incompleteHere() ? true : null)
+                        .optional(
+                                "blocked",
+                                OutputSchema.TEXT,
+                                report -> report.blocked().isEmpty()
+                                        ? null
+                                        : report.blocked().get(0).description() + "; "
+                                                + report.blocked().get(0).remedy()));
     }
 
     /** Throws if the node could not start again, or must not stop. May block. */

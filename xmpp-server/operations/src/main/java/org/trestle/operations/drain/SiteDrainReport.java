@@ -25,22 +25,22 @@ record SiteDrainReport(
         long allocations,
         List<String> pending,
         List<String> unmoved) {
-    static final OutputFields<SiteDrainReport> FIELDS = OutputFields.<SiteDrainReport>of()
-            .with("site", OutputSchema.TEXT, SiteDrainReport::site)
-            .with("suspended", OutputSchema.FLAG, SiteDrainReport::suspended)
-            .with("leader", OutputSchema.FLAG, SiteDrainReport::leads)
-            .with("sessions", OutputSchema.NUMBER, SiteDrainReport::sessions)
-            .with("callBridges", OutputSchema.NUMBER, SiteDrainReport::components)
-            .with("edgeClients", OutputSchema.NUMBER, SiteDrainReport::edgeClients)
-            .with("calls", OutputSchema.NUMBER, SiteDrainReport::calls)
-            .with("allocations", OutputSchema.NUMBER, SiteDrainReport::allocations)
-            .with("pending", OutputSchema.list(OutputSchema.TEXT), SiteDrainReport::pending)
-            .optional(
-                    "unmoved",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    each -> each.unmoved.isEmpty() ? null : each.unmoved)
-            .with("empty", OutputSchema.FLAG, SiteDrainReport::isEmpty)
-            .withText(SiteDrainReport::text);
+    static final OutputFields<SiteDrainReport> FIELDS =
+            OutputFields.of(fields -> fields.with("site", OutputSchema.TEXT, SiteDrainReport::site)
+                    .with("suspended", OutputSchema.FLAG, SiteDrainReport::suspended)
+                    .with("leader", OutputSchema.FLAG, SiteDrainReport::leads)
+                    .with("sessions", OutputSchema.NUMBER, SiteDrainReport::sessions)
+                    .with("callBridges", OutputSchema.NUMBER, SiteDrainReport::components)
+                    .with("edgeClients", OutputSchema.NUMBER, SiteDrainReport::edgeClients)
+                    .with("calls", OutputSchema.NUMBER, SiteDrainReport::calls)
+                    .with("allocations", OutputSchema.NUMBER, SiteDrainReport::allocations)
+                    .with("pending", OutputSchema.list(OutputSchema.TEXT), SiteDrainReport::pending)
+                    .optional(
+                            "unmoved",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            each -> each.unmoved.isEmpty() ? null : each.unmoved)
+                    .with("empty", OutputSchema.FLAG, SiteDrainReport::isEmpty)
+                    .withText(SiteDrainReport::text));
 
     boolean isEmpty() {
         return !suspended

@@ -10,6 +10,7 @@ public final class FloatingAddressCapability {
     public static final Capability<FloatingAddressMonitor> DECLARATION = Capability.builder(
                     FloatingAddressMonitor.class)
             .commands(
+                    "xmpp cluster forget-address",
                     FloatingAddressCommands::definitions,
                     (node, monitor) -> new FloatingAddressCommands(node.cluster(), monitor))
             .install((node, monitor) -> {

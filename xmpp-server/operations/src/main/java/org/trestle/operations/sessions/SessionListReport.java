@@ -9,27 +9,29 @@ import org.trestle.xmpp.endpoint.Backlog;
 
 /** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
 final class SessionListReport {
-    private static final OutputFields<ConnectionInfo> CONNECTION = OutputFields.<ConnectionInfo>of()
-            .with("jid", OutputSchema.TEXT, ConnectionInfo::jid)
-            .with("callBridge", OutputSchema.FLAG, ConnectionInfo::isBridge)
-            .with("state", OutputSchema.TEXT, ConnectionInfo::role)
-            .with("node", OutputSchema.TEXT, ConnectionInfo::node)
-            .optional("address", OutputSchema.TEXT, connection -> {
-                Details details = connection.details();
-                return details == null ? null : details.address();
-            })
-            .optional("tls", OutputSchema.FLAG, connection -> {
-                Details details = connection.details();
-                return details == null ? null : details.secured();
-            })
-            .optional("since", OutputSchema.TEXT, connection -> {
-                Details details = connection.details();
-                return details == null ? null : details.since();
-            })
-            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, ConnectionInfo::lastingBacklog);
+    private static final OutputFields<ConnectionInfo> CONNECTION =
+            OutputFields.of(fields -> fields.with("jid", OutputSchema.TEXT, ConnectionInfo::jid)
+                    .with("callBridge", OutputSchema.FLAG, ConnectionInfo::isBridge)
+                    .with("state", OutputSchema.TEXT, ConnectionInfo::role)
+                    .with("node", OutputSchema.TEXT, ConnectionInfo::node)
+                    .optional("address", OutputSchema.TEXT, connection -> {
+                        Details details = connection.details();
+                        return details == null ? null : details.address();
+                    })
+                    .optional("tls", OutputSchema.FLAG, connection -> {
+                        Details details = connection.details();
+                        return details == null ? null : details.secured();
+                    })
+                    .optional("since", OutputSchema.TEXT, connection -> {
+                        Details details = connection.details();
+                        return details == null ? null : details.since();
+                    })
+                    .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, ConnectionInfo::lastingBacklog));
 
-    private static final OutputFields<RefusedLogins> REFUSAL = OutputFields.<RefusedLogins>of()
-            .with("cause", OutputSchema.TEXT, refused -> refused.line().cause().code())
+    private static final OutputFields<RefusedLogins> REFUSAL = OutputFields.of(fields -> fields.with(
+                    "cause",
+                    OutputSchema.TEXT,
+                    refused -> refused.line().cause().code())
             .with("node", OutputSchema.TEXT, RefusedLogins::node)
             .with("address", OutputSchema.TEXT, refused -> refused.line().address())
             .optional("username", OutputSchema.TEXT, refused -> refused.line().username())
@@ -40,7 +42,7 @@ final class SessionListReport {
             .optional(
                     "component",
                     OutputSchema.FLAG,
-                    refused -> refused.line().cause().component());
+                    refused -> refused.line().cause().component()));
 
     /**
      * The result of {@code xmpp sessions}.
@@ -49,8 +51,8 @@ final class SessionListReport {
      */
     record Sessions(String filter, SessionPage results) {}
 
-    static final OutputFields<Sessions> SESSIONS = OutputFields.<Sessions>of()
-            .with("total", OutputSchema.NUMBER, sessions -> sessions.results().total())
+    static final OutputFields<Sessions> SESSIONS = OutputFields.of(fields -> fields.with(
+                    "total", OutputSchema.NUMBER, sessions -> sessions.results().total())
             .with("most", OutputSchema.NUMBER, sessions -> SessionQuery.MAX_RESULTS)
             .with(
                     "sessions",
@@ -62,13 +64,12 @@ final class SessionListReport {
                     sessions -> sessions.results().unresponsive())
             .with("offset", OutputSchema.NUMBER, sessions -> sessions.results().offset())
             .optional("next", OutputSchema.TEXT, sessions -> sessions.results().next())
-            .withText(SessionListReport::format);
+            .withText(SessionListReport::format));
 
     static final OutputFields<ClusterQueryResult<RefusedLogins>> REFUSALS =
-            OutputFields.<ClusterQueryResult<RefusedLogins>>of()
-                    .with("refusals", OutputSchema.list(REFUSAL), ClusterQueryResult::found)
+            OutputFields.of(fields -> fields.with("refusals", OutputSchema.list(REFUSAL), ClusterQueryResult::found)
                     .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), ClusterQueryResult::unresponsive)
-                    .withText(SessionListReport::format);
+                    .withText(SessionListReport::format));
 
     private SessionListReport() {}
 

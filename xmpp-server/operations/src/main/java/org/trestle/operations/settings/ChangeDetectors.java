@@ -1,16 +1,15 @@
 package org.trestle.operations.settings;
 
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.trestle.admin.capability.Capability;
 import org.trestle.admin.capability.NodeContext;
 import org.trestle.admin.capability.SettingsSection;
@@ -29,8 +28,8 @@ final class ChangeDetectors {
     private final NodeContext node;
     private final List<Capability<?>> capabilities;
 
-    /** Is computed at the first use, because loading the sections would delay the start of the node. */
-    private volatile @Nullable Map<String, Set<String>> tablesByCommand;
+    /** Is filled at the first use of each command, because loading the sections would delay the start of the node. */
+    private final Map<String, Set<String>> tablesByCommand = new ConcurrentHashMap<>();
 
     ChangeDetectors(NodeContext node, List<Capability<?>> capabilities) {
         this.node = node;
@@ -46,8 +45,8 @@ final class ChangeDetectors {
             case ChangeScope.Rows rows -> watchTables(rows.tables());
             case ChangeScope.Value value -> watch(value.current());
             case ChangeScope.Fixed.SETTINGS_SECTIONS -> {
-                Set<String> tables = tablesByCommand().get(command.words());
-                yield tables == null ? () -> true : watchTables(tables);
+                Set<String> tables = tablesByCommand.computeIfAbsent(command.words(), this::tablesOf);
+                yield tables.isEmpty() ? () -> true : watchTables(tables);
             }
             case ChangeScope.Fixed.LOCAL_SETTINGS -> watch(node.localSettings()::current);
             case ChangeScope.Fixed.NOTHING -> () -> false;
@@ -66,19 +65,20 @@ final class ChangeDetectors {
                 .anyMatch(table -> differs(before, node.cluster().tables().image(), table));
     }
 
-    private Map<String, Set<String>> tablesByCommand() {
-        Map<String, Set<String>> tables = tablesByCommand;
-        if (tables == null) {
-            tables = new HashMap<>();
-            CommandDispatcher commands = new CommandDispatcher(node.hooks().commands());
-            for (SettingsSection<?> section : Capability.settingsOf(capabilities)) {
-                for (CommandTemplate template : CommandTemplate.of(section, commands)) {
-                    tables.computeIfAbsent(template.command().words(), first -> new HashSet<>())
-                            .addAll(section.tables());
+    /** Returns the tables of the sections that use a command. Only the rules that begin with its words are resolved. */
+    private Set<String> tablesOf(String words) {
+        Set<String> tables = new HashSet<>();
+        CommandDispatcher commands = new CommandDispatcher(node.hooks().commands());
+        for (SettingsSection<?> section : Capability.settingsOf(capabilities)) {
+            for (SettingsSection.Rule rule : section.rules()) {
+                if (rule.template().startsWith(words)
+                        && CommandTemplate.of(section, rule, commands)
+                                .command()
+                                .words()
+                                .equals(words)) {
+                    tables.addAll(section.tables());
                 }
             }
-
-            tablesByCommand = tables;
         }
         return tables;
     }

@@ -36,8 +36,7 @@ public record CommandTemplate(
         return section.rules().stream().map(rule -> of(section, rule, commands)).toList();
     }
 
-    private static CommandTemplate of(
-            SettingsSection<?> section, SettingsSection.Rule rule, CommandDispatcher commands) {
+    static CommandTemplate of(SettingsSection<?> section, SettingsSection.Rule rule, CommandDispatcher commands) {
         List<String> words = List.of(rule.template().split(" "));
         ConsoleCommand<?> command = Objects.requireNonNull(commands.find(words), rule.template());
         Map<Usage.Parameter, String> sources = new LinkedHashMap<>();

@@ -24,6 +24,7 @@ import org.trestle.base.error.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.operations.settings.SettingsFileReader.DeclaredSection;
 import org.trestle.runtime.console.CommandDispatcher;
+import org.trestle.runtime.console.Lazy;
 import org.trestle.runtime.shell.ConsoleException;
 
 /** Checks one section of a settings file against the cluster, and runs the commands that make them equal. */
@@ -33,8 +34,11 @@ final class SectionReconciler<T> {
 
     private final Reconciler file;
     private final SettingsSection<T> section;
-    private final List<CommandTemplate> templates;
-    private final Map<Action, Set<String>> fieldsByAction;
+
+    /** Resolving the rules builds their commands, which a section that the file does not affect never needs. */
+    private final Lazy<List<CommandTemplate>> templates;
+
+    private final Lazy<Map<Action, Set<String>>> fieldsByAction;
 
     /** Null if the file omits the section, which {@code --prune} then leaves alone. */
     private final @Nullable DeclaredSection declared;
@@ -52,11 +56,11 @@ final class SectionReconciler<T> {
             @Nullable DeclaredSection declared) {
         this.file = file;
         this.section = section;
-        this.templates = CommandTemplate.of(section, commands);
-        this.fieldsByAction = templates.stream()
+        this.templates = new Lazy<>(() -> CommandTemplate.of(section, commands));
+        this.fieldsByAction = new Lazy<>(() -> templates.get().stream()
                 .collect(Collectors.groupingBy(
                         CommandTemplate::action,
-                        Collectors.flatMapping(template -> template.fields().stream(), Collectors.toSet())));
+                        Collectors.flatMapping(template -> template.fields().stream(), Collectors.toSet()))));
         this.declared = declared;
         this.entries = declared == null ? Map.of() : declared.entries();
     }
@@ -66,7 +70,7 @@ final class SectionReconciler<T> {
     }
 
     boolean has(Action action, String field) {
-        return fieldsByAction.getOrDefault(action, Set.of()).contains(field);
+        return fieldsByAction.get().getOrDefault(action, Set.of()).contains(field);
     }
 
     /** Discards what has been read from the cluster. */
@@ -263,7 +267,7 @@ final class SectionReconciler<T> {
             throw new ConsoleException("a new entry needs this field");
         }
         if (comparison.isWithheld(name)
-                && templates.stream()
+                && templates.get().stream()
                         .anyMatch(template -> template.fields().contains(name)
                                 && comparison.calls(template, differing)
                                 && EntryComparison.passes(template, name, differing))) {
@@ -272,7 +276,7 @@ final class SectionReconciler<T> {
         }
         if (comparison.stored() != null
                 && differing.contains(name)
-                && templates.stream()
+                && templates.get().stream()
                         .noneMatch(template -> template.action() != Action.ADD
                                 && template.fields().contains(name))) {
             throw new ConsoleException("this field of an existing entry cannot be changed");
@@ -387,7 +391,7 @@ final class SectionReconciler<T> {
 
     private void apply(DeclaredEntry entry, SettingChange planned) throws ConsoleException, IOException {
         SettingChange rest = planned;
-        for (CommandTemplate template : templates) {
+        for (CommandTemplate template : templates.get()) {
             EntryComparison<T> comparison = compare(entry.name());
             Set<String> differing = rest.fields().keySet();
             if (comparison.calls(template, differing)) {
@@ -439,7 +443,7 @@ final class SectionReconciler<T> {
         for (String name : removedNames()) {
             file.requireConnected();
             EntryMerge<T> before = merge(name);
-            for (CommandTemplate template : templates) {
+            for (CommandTemplate template : templates.get()) {
                 EntryComparison<T> comparison = compare(name);
                 if (template.action() == Action.REMOVE && comparison.stored() != null) {
                     file.run(

@@ -17,14 +17,14 @@ record SettingChange(Kind kind, String setting, Map<String, String> fields) {
         REMOVE
     }
 
-    static final OutputFields<SettingChange> FIELDS = OutputFields.<SettingChange>of()
-            .with("action", OutputSchema.TEXT, SettingChange::action)
-            .with("setting", OutputSchema.TEXT, SettingChange::setting)
-            .with(
-                    "fields",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    change -> change.fields().keySet())
-            .with("details", OutputSchema.map(OutputSchema.TEXT), SettingChange::fields);
+    static final OutputFields<SettingChange> FIELDS =
+            OutputFields.of(empty -> empty.with("action", OutputSchema.TEXT, SettingChange::action)
+                    .with("setting", OutputSchema.TEXT, SettingChange::setting)
+                    .with(
+                            "fields",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            change -> change.fields().keySet())
+                    .with("details", OutputSchema.map(OutputSchema.TEXT), SettingChange::fields));
 
     private String action() {
         return kind.name().toLowerCase(Locale.ROOT);

@@ -8,7 +8,8 @@ import org.trestle.cluster.api.TableKind;
 /** Declares the settings file, whose sections the other capabilities declare. */
 public final class SettingsCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
-            .commands(SettingsCommands::definitions, node -> new SettingsCommands(node, node.capabilities()))
+            .commands(
+                    "settings", SettingsCommands::definitions, node -> new SettingsCommands(node, node.capabilities()))
             .install(SettingsCapability::install)
             // A rollback must not forget which secrets were revoked.
             .table(AppliedEntry.TABLE, TableKind.DURABLE_STATE)

@@ -62,9 +62,8 @@ public final class SettingsCommands {
                         "settings export",
                         "",
                         "prints the settings of the cluster as one HOCON file, with references in place of secrets",
-                        OutputFields.<String>of()
-                                .with("settings", OutputSchema.TEXT, text -> text)
-                                .withText(printed -> ""),
+                        OutputFields.<String>of(fields -> fields.with("settings", OutputSchema.TEXT, text -> text)
+                                .withText(printed -> "")),
                         SettingsCommands::export),
                 // This command requires write permission although it changes nothing, because it compares secrets.
                 CommandDefinition.changing(
@@ -84,15 +83,14 @@ public final class SettingsCommands {
     }
 
     private static OutputFields<Report> report(String flag, String summary) {
-        return OutputFields.<Report>of()
-                .with("success", OutputSchema.FLAG, report -> true)
+        return OutputFields.<Report>of(fields -> fields.with("success", OutputSchema.FLAG, report -> true)
                 .with(flag, OutputSchema.FLAG, report -> !report.changes().isEmpty())
                 .with("changes", OutputSchema.list(SettingChange.FIELDS), Report::changes)
                 .with("kept", OutputSchema.list(OutputSchema.TEXT), Report::kept)
                 .with("notCompared", OutputSchema.list(OutputSchema.TEXT), Report::notCompared)
                 .with("lockouts", OutputSchema.list(OutputSchema.TEXT), Report::lockouts)
                 .with("remainingAccess", OutputSchema.list(OutputSchema.TEXT), Report::remainingAccess)
-                .withText(report -> report.text(summary));
+                .withText(report -> report.text(summary)));
     }
 
     private String export(ConsoleRequest request) throws ConsoleException, IOException {

@@ -12,6 +12,7 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 public final class SiteCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "site, xmpp cluster",
                     SiteCommands::definitions,
                     (node, parts) -> new SiteCommands(
                             parts.analyzer(), parts.recovery(), parts.timeouts(), parts.isStoreComplete()))

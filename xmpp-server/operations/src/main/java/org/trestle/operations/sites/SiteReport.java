@@ -29,18 +29,17 @@ record SiteReport(
         List<String> drained,
         List<FormerMember> former) {
 
-    private static final OutputFields<Effect> EFFECT = OutputFields.<Effect>of()
-            .with("subject", OutputSchema.TEXT, Effect::subject)
-            .with("survives", OutputSchema.FLAG, Effect::survives)
-            .with("words", OutputSchema.TEXT, Effect::description);
+    private static final OutputFields<Effect> EFFECT =
+            OutputFields.of(fields -> fields.with("subject", OutputSchema.TEXT, Effect::subject)
+                    .with("survives", OutputSchema.FLAG, Effect::survives)
+                    .with("words", OutputSchema.TEXT, Effect::description));
 
-    private static final OutputFields<Spread> SPREAD = OutputFields.<Spread>of()
-            .with("here", OutputSchema.NUMBER, Spread::here)
-            .with("elsewhere", OutputSchema.NUMBER, Spread::elsewhere)
-            .with("left", OutputSchema.NUMBER, Spread::left);
+    private static final OutputFields<Spread> SPREAD =
+            OutputFields.of(fields -> fields.with("here", OutputSchema.NUMBER, Spread::here)
+                    .with("elsewhere", OutputSchema.NUMBER, Spread::elsewhere)
+                    .with("left", OutputSchema.NUMBER, Spread::left));
 
-    private static final OutputFields<SiteFailure> FAILURE = OutputFields.<SiteFailure>of()
-            .with(
+    private static final OutputFields<SiteFailure> FAILURE = OutputFields.of(fields -> fields.with(
                     "outcome",
                     OutputSchema.TEXT,
                     failure -> failure.site().outcome().jsonName())
@@ -52,17 +51,17 @@ record SiteReport(
             .with("relays", SPREAD, SiteFailure::relays)
             .with("edges", SPREAD, SiteFailure::edges)
             .with("bridges", SPREAD, SiteFailure::bridges)
-            .with("effects", OutputSchema.list(EFFECT), SiteFailure::effects);
+            .with("effects", OutputSchema.list(EFFECT), SiteFailure::effects));
 
-    private static final OutputFields<Peer> MEMBER = OutputFields.<Peer>of()
-            .with("name", OutputSchema.TEXT, Peer::name)
-            .with("witness", OutputSchema.FLAG, peer -> peer.placement().witness())
-            .with("up", OutputSchema.FLAG, Peer::up);
+    private static final OutputFields<Peer> MEMBER =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Peer::name)
+                    .with("witness", OutputSchema.FLAG, peer -> peer.placement().witness())
+                    .with("up", OutputSchema.FLAG, Peer::up));
 
     private record Entry(SiteFailure failure, boolean drained) {}
 
-    private static final OutputFields<Entry> SITE = OutputFields.<Entry>of()
-            .with("site", OutputSchema.TEXT, entry -> entry.failure().site().label())
+    private static final OutputFields<Entry> SITE = OutputFields.of(fields -> fields.with(
+                    "site", OutputSchema.TEXT, entry -> entry.failure().site().label())
             .with(
                     "members",
                     OutputSchema.list(MEMBER),
@@ -72,22 +71,22 @@ record SiteReport(
                 Duration roundTrip = entry.failure().site().roundTrip();
                 return roundTrip == null ? null : roundTrip.toNanos() / 1000;
             })
-            .with("ifItFails", FAILURE, Entry::failure);
+            .with("ifItFails", FAILURE, Entry::failure));
 
-    private static final OutputFields<FormerMember> FORMER = OutputFields.<FormerMember>of()
-            .with("name", OutputSchema.TEXT, FormerMember::name)
+    private static final OutputFields<FormerMember> FORMER = OutputFields.of(fields -> fields.with(
+                    "name", OutputSchema.TEXT, FormerMember::name)
             .with("address", OutputSchema.TEXT, FormerMember::address)
             .with("site", OutputSchema.TEXT, member -> member.placement().site())
-            .with("fenced", OutputSchema.FLAG, FormerMember::fenced);
+            .with("fenced", OutputSchema.FLAG, FormerMember::fenced));
 
-    static final OutputFields<SiteReport> FIELDS = OutputFields.<SiteReport>of()
-            .with("sites", OutputSchema.list(SITE), SiteReport::entries)
+    static final OutputFields<SiteReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "sites", OutputSchema.list(SITE), SiteReport::entries)
             .with("unlabeled", OutputSchema.list(MEMBER), SiteReport::unlabeled)
             .with("preferred", OutputSchema.TEXT, report -> report.preferred().isEmpty() ? null : report.preferred())
             .with("redundancyRequired", OutputSchema.FLAG, SiteReport::redundancyRequired)
             .with("formerMembers", OutputSchema.list(FORMER), SiteReport::former)
             .with("notice", OutputSchema.TEXT, report -> report.status().notice())
-            .withText(SiteReport::text);
+            .withText(SiteReport::text));
 
     private List<Entry> entries() {
         return failures.stream()

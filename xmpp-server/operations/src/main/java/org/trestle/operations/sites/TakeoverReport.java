@@ -22,25 +22,25 @@ import org.trestle.runtime.console.OutputSchema;
  * @param done false if the command has only shown the plan
  */
 record TakeoverReport(TakeoverPlan plan, @Nullable Long filesLost, boolean archivesComplete, boolean done) {
-    private static final OutputFields<Survivor> SURVIVOR = OutputFields.<Survivor>of()
-            .with("name", OutputSchema.TEXT, survivor -> survivor.member().name())
+    private static final OutputFields<Survivor> SURVIVOR = OutputFields.of(fields -> fields.with(
+                    "name", OutputSchema.TEXT, survivor -> survivor.member().name())
             .with(
                     "witness",
                     OutputSchema.FLAG,
                     survivor -> survivor.member().placement().witness())
             .with("lastTerm", OutputSchema.NUMBER, Survivor::term)
-            .with("lastIndex", OutputSchema.NUMBER, Survivor::index);
+            .with("lastIndex", OutputSchema.NUMBER, Survivor::index));
 
-    private static final OutputFields<Peer> LOST = OutputFields.<Peer>of()
-            .with("name", OutputSchema.TEXT, Peer::name)
-            .with("site", OutputSchema.TEXT, peer -> peer.placement().site())
-            .with("lastHeardMillis", OutputSchema.NUMBER, peer -> {
-                Duration silence = peer.lastHeard();
-                return silence == null ? null : silence.toMillis();
-            });
+    private static final OutputFields<Peer> LOST =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Peer::name)
+                    .with("site", OutputSchema.TEXT, peer -> peer.placement().site())
+                    .with("lastHeardMillis", OutputSchema.NUMBER, peer -> {
+                        Duration silence = peer.lastHeard();
+                        return silence == null ? null : silence.toMillis();
+                    }));
 
-    static final OutputFields<TakeoverReport> FIELDS = OutputFields.<TakeoverReport>of()
-            .with("done", OutputSchema.FLAG, TakeoverReport::done)
+    static final OutputFields<TakeoverReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "done", OutputSchema.FLAG, TakeoverReport::done)
             .with("site", OutputSchema.TEXT, report -> report.plan().site())
             .with(
                     "source",
@@ -58,7 +58,7 @@ record TakeoverReport(TakeoverPlan plan, @Nullable Long filesLost, boolean archi
             .with("filesWithoutCopy", OutputSchema.NUMBER, TakeoverReport::filesLost)
             .with("archivesComplete", OutputSchema.FLAG, TakeoverReport::archivesComplete)
             .withText(TakeoverReport::text)
-            .exit(report -> report.done() ? 0 : 1);
+            .exit(report -> report.done() ? 0 : 1));
 
     TakeoverReport asDone() {
         return new TakeoverReport(plan, filesLost, archivesComplete, true);

@@ -7,6 +7,7 @@ import org.trestle.admin.capability.NodeContext;
 public final class StatusCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .commands(
+                    "status",
                     StatusCommand::definitions,
                     node -> StatusCommand.of(
                             node.cluster(), node.hooks(), node.options().chosenPorts()))

@@ -29,16 +29,16 @@ record StatusOverview(
     private static final int MAX_BRIDGE_LINES = 5;
     private static final int MAX_ALARM_LINES = 4;
 
-    static final OutputFields<StatusOverview> FIELDS = OutputFields.<StatusOverview>of()
-            .with("cluster", ClusterReport.FIELDS, StatusOverview::cluster)
-            .optional("bridges", OutputSchema.list(BridgeStatus.FIELDS), StatusOverview::bridges)
-            .with("alarms", OutputSchema.list(AlarmCommands.ALARM), StatusOverview::alarms)
-            .optional(
-                    "chosenPorts",
-                    OutputSchema.map(OutputSchema.NUMBER),
-                    overview -> overview.chosenPorts().isEmpty() ? null : overview.chosenPorts())
-            .withText(StatusOverview::text)
-            .exit(overview -> ClusterReport.FIELDS.exitCode(overview.cluster()));
+    static final OutputFields<StatusOverview> FIELDS =
+            OutputFields.of(fields -> fields.with("cluster", ClusterReport.FIELDS, StatusOverview::cluster)
+                    .optional("bridges", OutputSchema.list(BridgeStatus.FIELDS), StatusOverview::bridges)
+                    .with("alarms", OutputSchema.list(AlarmCommands.ALARM), StatusOverview::alarms)
+                    .optional(
+                            "chosenPorts",
+                            OutputSchema.map(OutputSchema.NUMBER),
+                            overview -> overview.chosenPorts().isEmpty() ? null : overview.chosenPorts())
+                    .withText(StatusOverview::text)
+                    .exit(overview -> ClusterReport.FIELDS.exitCode(overview.cluster())));
 
     private String text() {
         List<String> lines = new ArrayList<>(cluster.summary());

@@ -74,8 +74,7 @@ public final class PostgresCommands implements Subsystem {
         }
     }
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with(
+    private static final OutputFields<Status> STATUS = OutputFields.of(fields -> fields.with(
                     "Database",
                     "url",
                     OutputSchema.TEXT,
@@ -96,7 +95,7 @@ public final class PostgresCommands implements Subsystem {
             .optional("Bytes", "bytes", OutputSchema.NUMBER, status -> status.used(Usage::bytes))
             .optional("Writes to ship", "backlog", OutputSchema.NUMBER, status -> status.used(Usage::backlog))
             .optional("Problem", "problem", OutputSchema.TEXT, Status::problem)
-            .exit(status -> status.problem() == null ? 0 : 1);
+            .exit(status -> status.problem() == null ? 0 : 1));
 
     private final Cluster cluster;
     private final PostgresAdminOperations control;

@@ -14,8 +14,9 @@ import org.trestle.store.replica.WriteQuotas;
 /** Declares the store of archives and profiles, and its external database. */
 public final class StoreCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(StoreCommands::definitions, (node, parts) -> parts.commands())
+            .commands("xmpp store", StoreCommands::definitions, (node, parts) -> parts.commands())
             .commands(
+                    "xmpp store postgres",
                     PostgresCommands::definitions,
                     (node, parts) -> new PostgresCommands(node.cluster(), parts.postgres()))
             .install(node -> node.hooks()

@@ -18,8 +18,8 @@ import org.trestle.store.sqlite.StorageUsageTotals;
  * @param admits whether a majority of the members has space for new data
  */
 record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<MemberReplicaHealth> members) {
-    private static final OutputFields<MemberReplicaHealth> MEMBER = OutputFields.<MemberReplicaHealth>of()
-            .with("name", OutputSchema.TEXT, MemberReplicaHealth::name)
+    private static final OutputFields<MemberReplicaHealth> MEMBER = OutputFields.of(fields -> fields.with(
+                    "name", OutputSchema.TEXT, MemberReplicaHealth::name)
             .with("state", OutputSchema.TEXT, MemberReplicaHealth::state)
             .optional(
                     "missingOperations",
@@ -36,10 +36,10 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
             .optional(
                     "problem",
                     OutputSchema.TEXT,
-                    member -> member.health() == null ? null : member.health().problem());
+                    member -> member.health() == null ? null : member.health().problem()));
 
-    static final OutputFields<StoreReport> FIELDS = OutputFields.<StoreReport>of()
-            .with("available", OutputSchema.FLAG, StoreReport::available)
+    static final OutputFields<StoreReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "available", OutputSchema.FLAG, StoreReport::available)
             .with("acceptsData", OutputSchema.FLAG, report -> report.available && report.hasQuorum && report.admits)
             .with("Store", "summary", OutputSchema.TEXT, StoreReport::summary)
             .with(
@@ -47,10 +47,10 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     "copies",
                     OutputSchema.column(OutputSchema.TEXT),
                     report -> report.members.stream().map(StoreReport::line).toList())
-            .with("nodes", OutputSchema.list(MEMBER), StoreReport::members);
+            .with("nodes", OutputSchema.list(MEMBER), StoreReport::members));
 
-    static final OutputFields<StorageUsageTotals> TOTALS = OutputFields.<StorageUsageTotals>of()
-            .with("Archives", "archives", OutputSchema.NUMBER, StorageUsageTotals::archives)
+    static final OutputFields<StorageUsageTotals> TOTALS = OutputFields.of(fields -> fields.with(
+                    "Archives", "archives", OutputSchema.NUMBER, StorageUsageTotals::archives)
             .with("Archived messages", "archivedMessages", OutputSchema.NUMBER, StorageUsageTotals::archiveRecords)
             .with(
                     "Size of the archives",
@@ -64,10 +64,9 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                     "profileSize",
                     OutputSchema.TEXT,
                     totals -> ByteSizeFormat.format(totals.keyedBytes()))
-            .with("profileBytes", OutputSchema.NUMBER, StorageUsageTotals::keyedBytes);
+            .with("profileBytes", OutputSchema.NUMBER, StorageUsageTotals::keyedBytes));
 
-    static final OutputFields<StoreLimits> LIMITS = OutputFields.<StoreLimits>of()
-            .with(
+    static final OutputFields<StoreLimits> LIMITS = OutputFields.of(fields -> fields.with(
                     "Retention",
                     "retention",
                     OutputSchema.TEXT,
@@ -86,7 +85,7 @@ record StoreReport(boolean available, boolean hasQuorum, boolean admits, List<Me
                             : ByteSizeFormat.format(limits.totalBytes()))
             .with("totalBytes", OutputSchema.NUMBER, StoreLimits::totalBytes)
             .with("Disk reserve", "reserve", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.reserveBytes()))
-            .with("reserveBytes", OutputSchema.NUMBER, StoreLimits::reserveBytes);
+            .with("reserveBytes", OutputSchema.NUMBER, StoreLimits::reserveBytes));
 
     private String summary() {
         if (!available) {

@@ -29,11 +29,11 @@ final class LogViewCommands {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    private static final OutputFields<LogLine> LINE = OutputFields.<LogLine>of()
-            .with("at", OutputSchema.TEXT, LogLine::at)
-            .with("level", OutputSchema.TEXT, LogLine::level)
-            .with("source", OutputSchema.TEXT, LogLine::source)
-            .with("message", OutputSchema.TEXT, LogLine::message);
+    private static final OutputFields<LogLine> LINE =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, LogLine::at)
+                    .with("level", OutputSchema.TEXT, LogLine::level)
+                    .with("source", OutputSchema.TEXT, LogLine::source)
+                    .with("message", OutputSchema.TEXT, LogLine::message));
 
     private static final OutputFields<List<LogLine>> LINES =
             OutputFields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
@@ -42,9 +42,8 @@ final class LogViewCommands {
      * The output of {@code syslog follow}. Its text form is empty, because the lines have already been streamed to the
      * terminal.
      */
-    private static final OutputFields<List<LogLine>> FOLLOWED = OutputFields.<List<LogLine>>of()
-            .with("lines", OutputSchema.list(LINE), all -> all)
-            .withText(all -> "");
+    private static final OutputFields<List<LogLine>> FOLLOWED = OutputFields.of(
+            fields -> fields.with("lines", OutputSchema.list(LINE), all -> all).withText(all -> ""));
 
     private final LogBuffer buffer;
 

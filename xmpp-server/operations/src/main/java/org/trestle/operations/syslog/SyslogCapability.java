@@ -8,8 +8,11 @@ import org.trestle.runtime.logs.LogLimiter;
 /** Registers the commands that show the log and forward it to syslog servers. */
 public final class SyslogCapability {
     public static final Capability<Syslog> DECLARATION = Capability.builder(Syslog.class)
-            .commands(SyslogCommands::definitions, (node, syslog) -> new SyslogCommands(syslog, node.localSettings()))
-            .commands(LogViewCommands::definitions, (node, syslog) -> new LogViewCommands(syslog.buffer()))
+            .commands(
+                    "syslog",
+                    SyslogCommands::definitions,
+                    (node, syslog) -> new SyslogCommands(syslog, node.localSettings()))
+            .commands("syslog", LogViewCommands::definitions, (node, syslog) -> new LogViewCommands(syslog.buffer()))
             .install((node, syslog) -> node.hooks().addAlarms(syslog))
             .alarm(Syslog.SYSLOG_UNAVAILABLE, "A configured syslog server cannot be reached.")
             .metric(

@@ -44,8 +44,8 @@ public final class SyslogCommands implements Subsystem {
         }
     }
 
-    private static final OutputFields<ServerStatus> SERVER = OutputFields.<ServerStatus>of()
-            .with("host", OutputSchema.TEXT, shown -> shown.server().host())
+    private static final OutputFields<ServerStatus> SERVER = OutputFields.of(fields -> fields.with(
+                    "host", OutputSchema.TEXT, shown -> shown.server().host())
             .with("port", OutputSchema.NUMBER, shown -> shown.server().port())
             .with(
                     "transport",
@@ -56,7 +56,7 @@ public final class SyslogCommands implements Subsystem {
             .optional(
                     "lost",
                     OutputSchema.NUMBER,
-                    shown -> shown.sender() == null ? null : shown.sender().lost());
+                    shown -> shown.sender() == null ? null : shown.sender().lost()));
 
     private static final OutputFields<List<ServerStatus>> SERVERS = OutputFields.lines(
             "servers", SERVER, ServerStatus::describe, "no syslog servers; add one with \"syslog server add <host>\"");

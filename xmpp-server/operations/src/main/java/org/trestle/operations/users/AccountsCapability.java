@@ -16,6 +16,7 @@ public final class AccountsCapability {
     public static final Capability<DataLossGuard.OwnerEstimator> DECLARATION = Capability.builder(
                     DataLossGuard.OwnerEstimator.class)
             .commands(
+                    "xmpp user",
                     UserCommands::definitions,
                     (node, storedData) -> new UserCommands(
                             node.cluster(),
@@ -23,10 +24,22 @@ public final class AccountsCapability {
                             node.settings(),
                             storedData,
                             Capability.dependentDataOf(node.capabilities())))
-            .commands(UserSearchCommands::definitions, node -> new UserSearchCommands(node.cluster(), node.accounts()))
-            .commands(UserAccessCommands::definitions, node -> new UserAccessCommands(node.cluster(), node.accounts()))
-            .commands(UserGrantCommands::definitions, node -> new UserGrantCommands(node, node.capabilities()))
-            .commands(AdminCommands::definitions, node -> new AdminCommands(node.cluster(), node.accounts()))
+            .commands(
+                    "xmpp user list",
+                    UserSearchCommands::definitions,
+                    node -> new UserSearchCommands(node.cluster(), node.accounts()))
+            .commands(
+                    "xmpp user",
+                    UserAccessCommands::definitions,
+                    node -> new UserAccessCommands(node.cluster(), node.accounts()))
+            .commands(
+                    "xmpp user",
+                    UserGrantCommands::definitions,
+                    node -> new UserGrantCommands(node, node.capabilities()))
+            .commands(
+                    "xmpp admin",
+                    AdminCommands::definitions,
+                    node -> new AdminCommands(node.cluster(), node.accounts()))
             .settings(() -> List.of(AccountSections.accounts()))
             .table(".auth", CONFIGURATION)
             .table("users", CONFIGURATION)

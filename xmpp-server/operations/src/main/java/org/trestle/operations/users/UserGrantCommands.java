@@ -43,30 +43,28 @@ public final class UserGrantCommands {
     }
 
     public static List<CommandDefinition<UserGrantCommands, ?>> definitions() {
-        OutputFields<AccessGrant> grant = OutputFields.<AccessGrant>of()
-                .with("kind", OutputSchema.TEXT, each -> each.kind().value())
+        OutputFields<AccessGrant> grant = OutputFields.of(fields -> fields.with(
+                        "kind", OutputSchema.TEXT, each -> each.kind().value())
                 .with("name", OutputSchema.TEXT, AccessGrant::name)
-                .with("detail", OutputSchema.TEXT, AccessGrant::detail);
+                .with("detail", OutputSchema.TEXT, AccessGrant::detail));
         return List.of(
                 CommandDefinition.readOnly(
                         "xmpp user access",
                         "<jid>",
                         "lists everything through which a user has access: passwords, devices, links, spaces, groups and rooms",
-                        OutputFields.<Overview>of()
-                                .with("jid", OutputSchema.TEXT, Overview::jid)
+                        OutputFields.<Overview>of(fields -> fields.with("jid", OutputSchema.TEXT, Overview::jid)
                                 .with("disabled", OutputSchema.FLAG, Overview::disabled)
                                 .with("grants", OutputSchema.list(grant), Overview::grants)
-                                .withText(UserGrantCommands::text),
+                                .withText(UserGrantCommands::text)),
                         UserGrantCommands::show),
                 CommandDefinition.change(
                         "xmpp user end-access",
                         "<jid> [--keep-memberships]",
                         "disables a user and ends all of the user's access; for a stolen account, --keep-memberships keeps its groups, rooms and spaces",
-                        OutputFields.<Ending>of()
-                                .with("success", OutputSchema.FLAG, ending -> true)
+                        OutputFields.<Ending>of(fields -> fields.with("success", OutputSchema.FLAG, ending -> true)
                                 .with("ended", OutputSchema.list(grant), Ending::ended)
                                 .with("remaining", OutputSchema.list(grant), Ending::remaining)
-                                .withText(UserGrantCommands::text),
+                                .withText(UserGrantCommands::text)),
                         UserGrantCommands::end));
     }
 

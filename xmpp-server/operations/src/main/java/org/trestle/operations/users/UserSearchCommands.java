@@ -21,8 +21,8 @@ public final class UserSearchCommands {
 
     private record Listing(List<ListedUser> users, int offset, int total, boolean filtered) {}
 
-    private static final OutputFields<ListedUser> USER = OutputFields.<ListedUser>of()
-            .with("jid", OutputSchema.TEXT, user -> user.account().jid())
+    private static final OutputFields<ListedUser> USER = OutputFields.of(fields -> fields.with(
+                    "jid", OutputSchema.TEXT, user -> user.account().jid())
             .with("admin", OutputSchema.FLAG, user -> user.account().admin())
             .optional(
                     "disabled",
@@ -32,13 +32,13 @@ public final class UserSearchCommands {
                     "guestUntil",
                     OutputSchema.TEXT,
                     user -> user.account().status().expiry())
-            .optional("sessions", OutputSchema.NUMBER, user -> user.sessions() == 0 ? null : user.sessions());
+            .optional("sessions", OutputSchema.NUMBER, user -> user.sessions() == 0 ? null : user.sessions()));
 
-    private static final OutputFields<Listing> LISTING = OutputFields.<Listing>of()
-            .with("users", OutputSchema.list(USER), Listing::users)
-            .with("offset", OutputSchema.NUMBER, Listing::offset)
-            .with("total", OutputSchema.NUMBER, Listing::total)
-            .withText(UserSearchCommands::format);
+    private static final OutputFields<Listing> LISTING =
+            OutputFields.of(fields -> fields.with("users", OutputSchema.list(USER), Listing::users)
+                    .with("offset", OutputSchema.NUMBER, Listing::offset)
+                    .with("total", OutputSchema.NUMBER, Listing::total)
+                    .withText(UserSearchCommands::format));
 
     private final Cluster cluster;
     private final Accounts accounts;

@@ -17,6 +17,7 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.net.http.HttpServer;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.shell.ConsoleException;
 
 /**
@@ -37,7 +38,8 @@ public final class PublicHttpServers {
             throws ConsoleException {
         Supplier<SslContext> tls = WebService.tls(dependencies, keys);
         List<HttpRoute> routes = new ArrayList<>(WebService.guestRoutes(dependencies));
-        routes.add(new GuestPageRoute(new PageRoute(dependencies.pages(), List.of(), dependencies.others())));
+        routes.add(new GuestPageRoute(
+                new PageRoute(dependencies.pages(), CommandCatalog.of(List.of()), dependencies.others())));
         secure = new HttpServer(new HttpServer.Settings(routes, tls, address -> false, HttpLimits.DEFAULT));
         plain = new HttpServer(new HttpServer.Settings(
                 List.of(

@@ -54,7 +54,7 @@ import org.trestle.operations.xmpp.ClientReadiness;
 import org.trestle.operations.xmpp.XmppConfig;
 import org.trestle.operations.xmpp.XmppService;
 import org.trestle.runtime.config.NodeConfig;
-import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.ServiceState;
 import org.trestle.runtime.ports.ListenAddresses;
 import org.trestle.runtime.shell.ConsoleException;
@@ -100,7 +100,7 @@ public final class WebService {
             XmppService xmpp,
             XmppConfig.Limits limits,
             AdminAuthenticator administrators,
-            List<ConsoleCommand<?>> commands,
+            CommandCatalog commands,
             List<AdminApi> otherApis,
             ClusterRelayRegistry relays,
             ProbeReportRoute evidence,

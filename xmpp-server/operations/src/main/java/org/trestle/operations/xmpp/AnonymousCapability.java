@@ -9,9 +9,13 @@ import org.trestle.auth.attempts.AnonymousLoginLimiter;
 public final class AnonymousCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .commands(
+                    "xmpp anonymous",
                     AnonymousLoginCommands::definitions,
                     node -> new AnonymousLoginCommands(node.cluster(), node.settings()))
-            .commands(ReachCommands::definitions, node -> new ReachCommands(node.cluster(), node.settings()))
+            .commands(
+                    "xmpp reach",
+                    ReachCommands::definitions,
+                    node -> new ReachCommands(node.cluster(), node.settings()))
             .settings(() -> List.of(XmppSections.reach()))
             .limits(() ->
                     List.of(AnonymousLoginLimiter.ANONYMOUS_LOGINS_PER_NETWORK, AnonymousLoginLimiter.ANONYMOUS_LOGINS))

@@ -48,28 +48,28 @@ public final class CallBridgeCommands {
             @Nullable Duration gracePeriod,
             List<String> nodes) {}
 
-    private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
-            .with("Callbridge", "callbridge", OutputSchema.TEXT, CallBridgeView::name)
-            .with("Domain", "domain", OutputSchema.TEXT, CallBridgeView::domain)
-            .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
-            .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
-            .optional("Old secret", "oldSecret", OutputSchema.TEXT, CallBridgeView::oldSecret)
-            .optional("Old fingerprint", "oldFingerprint", OutputSchema.TEXT, CallBridgeView::oldFingerprint)
-            .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
-            .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
-            .optional("Pool", "pool", OutputSchema.FLAG, view -> view.isPool() ? true : null)
-            .optional(
-                    "Grace period (s)",
-                    "graceSeconds",
-                    OutputSchema.NUMBER,
-                    view -> view.gracePeriod() == null
-                            ? null
-                            : view.gracePeriod().toSeconds())
-            .optional(
-                    "Connected to",
-                    "connectedTo",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    view -> view.nodes().isEmpty() ? null : view.nodes());
+    private static final OutputFields<CallBridgeView> FIELDS =
+            OutputFields.of(fields -> fields.with("Callbridge", "callbridge", OutputSchema.TEXT, CallBridgeView::name)
+                    .with("Domain", "domain", OutputSchema.TEXT, CallBridgeView::domain)
+                    .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
+                    .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
+                    .optional("Old secret", "oldSecret", OutputSchema.TEXT, CallBridgeView::oldSecret)
+                    .optional("Old fingerprint", "oldFingerprint", OutputSchema.TEXT, CallBridgeView::oldFingerprint)
+                    .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
+                    .optional("Handover", "handover", OutputSchema.FLAG, view -> view.hasHandover() ? true : null)
+                    .optional("Pool", "pool", OutputSchema.FLAG, view -> view.isPool() ? true : null)
+                    .optional(
+                            "Grace period (s)",
+                            "graceSeconds",
+                            OutputSchema.NUMBER,
+                            view -> view.gracePeriod() == null
+                                    ? null
+                                    : view.gracePeriod().toSeconds())
+                    .optional(
+                            "Connected to",
+                            "connectedTo",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            view -> view.nodes().isEmpty() ? null : view.nodes()));
 
     private static final OutputFields<List<CallBridgeView>> LIST =
             OutputFields.blocks("callbridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");

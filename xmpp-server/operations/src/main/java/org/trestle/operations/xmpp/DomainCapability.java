@@ -10,6 +10,7 @@ import org.trestle.admin.certificates.TlsIdentityArgumentLoader;
 public final class DomainCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "xmpp domain, xmpp multi_domain",
                     DomainCommands::definitions,
                     (node, parts) -> new DomainCommands(
                             node.cluster(), node.callBridges(), node.settings(), parts.identities(), parts.xmpp()))

@@ -23,19 +23,19 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
 public final class DomainCommands {
-    private static final OutputFields<HostedDomain> FIELDS = OutputFields.<HostedDomain>of()
-            .with("Domain", "domain", OutputSchema.TEXT, HostedDomain::name)
-            .with("Key file", "keyFile", OutputSchema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
-            .with(
-                    "Certificate file",
-                    "certificateFile",
-                    OutputSchema.TEXT,
-                    domain -> file(domain, HostedDomain.Identity::certificate))
-            .with(
-                    "Bundle file",
-                    "bundleFile",
-                    OutputSchema.TEXT,
-                    domain -> file(domain, HostedDomain.Identity::bundle));
+    private static final OutputFields<HostedDomain> FIELDS =
+            OutputFields.of(fields -> fields.with("Domain", "domain", OutputSchema.TEXT, HostedDomain::name)
+                    .with("Key file", "keyFile", OutputSchema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
+                    .with(
+                            "Certificate file",
+                            "certificateFile",
+                            OutputSchema.TEXT,
+                            domain -> file(domain, HostedDomain.Identity::certificate))
+                    .with(
+                            "Bundle file",
+                            "bundleFile",
+                            OutputSchema.TEXT,
+                            domain -> file(domain, HostedDomain.Identity::bundle)));
 
     private static final OutputFields<List<HostedDomain>> LIST =
             OutputFields.blocks("domains", FIELDS, "no domains other than the primary one");

@@ -10,6 +10,7 @@ import org.trestle.auth.accounts.OperatorAccountStore;
 public final class OperatorCapability {
     public static final Capability<OperatorAccountStore> DECLARATION = Capability.builder(OperatorAccountStore.class)
             .commands(
+                    "user",
                     OperatorCommands::definitions,
                     (node, operators) ->
                             new OperatorCommands(node.cluster(), operators, node.accounts(), node.settings()))

@@ -25,9 +25,9 @@ import org.trestle.runtime.shell.ConsoleException;
 public final class OperatorCommands {
     private static final String PASSWORD_FILE = "--password-file";
 
-    private static final OutputFields<Operator> OPERATOR = OutputFields.<Operator>of()
-            .with("name", OutputSchema.TEXT, Operator::name)
-            .with("role", OutputSchema.TEXT, operator -> operator.role().label());
+    private static final OutputFields<Operator> OPERATOR =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Operator::name)
+                    .with("role", OutputSchema.TEXT, operator -> operator.role().label()));
 
     private static final OutputFields<List<Operator>> OPERATORS = OutputFields.lines(
             "users",

@@ -21,9 +21,8 @@ import org.trestle.xmpp.policy.OpenedAddressStore.Entry;
 
 /** The {@code xmpp reach} commands, which open addresses to guests and anonymous users. */
 public final class ReachCommands {
-    private static final OutputFields<Entry> ENTRY = OutputFields.<Entry>of()
-            .with("users", OutputSchema.TEXT, Entry::users)
-            .with("address", OutputSchema.TEXT, Entry::address);
+    private static final OutputFields<Entry> ENTRY = OutputFields.of(fields ->
+            fields.with("users", OutputSchema.TEXT, Entry::users).with("address", OutputSchema.TEXT, Entry::address));
 
     private static final OutputFields<List<Entry>> ENTRIES = OutputFields.lines(
             "opened",

@@ -14,24 +14,24 @@ import org.trestle.runtime.console.OutputSchema;
  * @param preview the action for each row if the import was a dry run, and otherwise null
  */
 record UserImportResult(ImportReport report, @Nullable ImportPreview preview) {
-    private static final OutputFields<ImportReport.LineError> ERROR = OutputFields.<ImportReport.LineError>of()
-            .with("line", OutputSchema.NUMBER, ImportReport.LineError::line)
-            .with("reason", OutputSchema.TEXT, ImportReport.LineError::reason);
+    private static final OutputFields<ImportReport.LineError> ERROR =
+            OutputFields.of(fields -> fields.with("line", OutputSchema.NUMBER, ImportReport.LineError::line)
+                    .with("reason", OutputSchema.TEXT, ImportReport.LineError::reason));
 
-    private static final OutputFields<RowAction> ROW = OutputFields.<RowAction>of()
-            .with("line", OutputSchema.NUMBER, RowAction::line)
-            .with("action", OutputSchema.TEXT, UserImportResult::action)
-            .optional("jid", OutputSchema.TEXT, RowAction::jid)
-            .optional("reason", OutputSchema.TEXT, RowAction::reason);
+    private static final OutputFields<RowAction> ROW =
+            OutputFields.of(fields -> fields.with("line", OutputSchema.NUMBER, RowAction::line)
+                    .with("action", OutputSchema.TEXT, UserImportResult::action)
+                    .optional("jid", OutputSchema.TEXT, RowAction::jid)
+                    .optional("reason", OutputSchema.TEXT, RowAction::reason));
 
-    private static final OutputFields<ImportPreview> PREVIEW = OutputFields.<ImportPreview>of()
-            .with("headingLine", OutputSchema.NUMBER, ImportPreview::headingLine)
-            .with("addressColumn", OutputSchema.NUMBER, ImportPreview::addressColumn)
-            .with("passwordColumn", OutputSchema.NUMBER, ImportPreview::passwordColumn)
-            .with("rows", OutputSchema.list(ROW), ImportPreview::rows);
+    private static final OutputFields<ImportPreview> PREVIEW =
+            OutputFields.of(fields -> fields.with("headingLine", OutputSchema.NUMBER, ImportPreview::headingLine)
+                    .with("addressColumn", OutputSchema.NUMBER, ImportPreview::addressColumn)
+                    .with("passwordColumn", OutputSchema.NUMBER, ImportPreview::passwordColumn)
+                    .with("rows", OutputSchema.list(ROW), ImportPreview::rows));
 
-    static final OutputFields<UserImportResult> FIELDS = OutputFields.<UserImportResult>of()
-            .with("success", OutputSchema.FLAG, UserImportResult::isComplete)
+    static final OutputFields<UserImportResult> FIELDS = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, UserImportResult::isComplete)
             .with("added", OutputSchema.NUMBER, result -> result.report().added())
             .with("updated", OutputSchema.NUMBER, result -> result.report().updated())
             .with("unchanged", OutputSchema.NUMBER, result -> result.report().unchanged())
@@ -39,7 +39,7 @@ record UserImportResult(ImportReport report, @Nullable ImportPreview preview) {
             .with("errors", OutputSchema.list(ERROR), result -> result.report().errors())
             .optional("preview", PREVIEW, UserImportResult::preview)
             .withText(UserImportResult::text)
-            .exit(result -> result.isComplete() ? 0 : 1);
+            .exit(result -> result.isComplete() ? 0 : 1));
 
     private boolean isComplete() {
         return report.refused() == 0 && report.left() == 0;

@@ -19,6 +19,7 @@ import org.trestle.xmpp.policy.SessionBudgets;
 public final class XmppCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "xmpp",
                     XmppCommands::definitions,
                     (node, parts) -> new XmppCommands(
                             node.cluster(),

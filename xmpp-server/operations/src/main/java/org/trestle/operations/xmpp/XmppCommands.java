@@ -48,40 +48,40 @@ public final class XmppCommands {
             XmppAdminOperations.ServiceStatus serving,
             int maxSessions) {}
 
-    private static final OutputFields<Configuration> CONFIGURATION = OutputFields.<Configuration>of()
-            .with("Enabled", "enabled", OutputSchema.FLAG, Configuration::enabled)
-            .with("Clustered", "clustered", OutputSchema.FLAG, Configuration::clustered)
-            .with("Domain", "domain", OutputSchema.TEXT, Configuration::domain)
-            .with(
-                    "Listening interfaces",
-                    "listeningInterfaces",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    shown -> shown.serving().listening())
-            .with(
-                    "Key file",
-                    "keyFile",
-                    OutputSchema.TEXT,
-                    shown -> shown.serving().keyFile())
-            .with(
-                    "Certificate file",
-                    "certificateFile",
-                    OutputSchema.TEXT,
-                    shown -> shown.serving().certificateFile())
-            .with(
-                    "CA Bundle file",
-                    "bundleFile",
-                    OutputSchema.TEXT,
-                    shown -> shown.serving().bundleFile())
-            .with(
-                    "Max sessions per user",
-                    "maxSessionsPerUser",
-                    OutputSchema.numberAs(XmppCommands::limit),
-                    Configuration::maxSessions)
-            .with(
-                    "STATUS",
-                    "status",
-                    OutputSchema.TEXT,
-                    shown -> shown.serving().statusText());
+    private static final OutputFields<Configuration> CONFIGURATION =
+            OutputFields.of(fields -> fields.with("Enabled", "enabled", OutputSchema.FLAG, Configuration::enabled)
+                    .with("Clustered", "clustered", OutputSchema.FLAG, Configuration::clustered)
+                    .with("Domain", "domain", OutputSchema.TEXT, Configuration::domain)
+                    .with(
+                            "Listening interfaces",
+                            "listeningInterfaces",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            shown -> shown.serving().listening())
+                    .with(
+                            "Key file",
+                            "keyFile",
+                            OutputSchema.TEXT,
+                            shown -> shown.serving().keyFile())
+                    .with(
+                            "Certificate file",
+                            "certificateFile",
+                            OutputSchema.TEXT,
+                            shown -> shown.serving().certificateFile())
+                    .with(
+                            "CA Bundle file",
+                            "bundleFile",
+                            OutputSchema.TEXT,
+                            shown -> shown.serving().bundleFile())
+                    .with(
+                            "Max sessions per user",
+                            "maxSessionsPerUser",
+                            OutputSchema.numberAs(XmppCommands::limit),
+                            Configuration::maxSessions)
+                    .with(
+                            "STATUS",
+                            "status",
+                            OutputSchema.TEXT,
+                            shown -> shown.serving().statusText()));
 
     /**
      * The result of {@code xmpp status}.
@@ -91,11 +91,11 @@ public final class XmppCommands {
     private record Status(
             String text, @Nullable String site, @Nullable String nearlyFull, int exit) {}
 
-    private static final OutputFields<Status> STATUS_FIELDS = OutputFields.<Status>of()
-            .with("STATUS", "status", OutputSchema.TEXT, Status::text)
-            .optional("Site", "site", OutputSchema.TEXT, Status::site)
-            .optional("Nearly full", "nearlyFull", OutputSchema.TEXT, Status::nearlyFull)
-            .exit(Status::exit);
+    private static final OutputFields<Status> STATUS_FIELDS =
+            OutputFields.of(fields -> fields.with("STATUS", "status", OutputSchema.TEXT, Status::text)
+                    .optional("Site", "site", OutputSchema.TEXT, Status::site)
+                    .optional("Nearly full", "nearlyFull", OutputSchema.TEXT, Status::nearlyFull)
+                    .exit(Status::exit));
 
     private final Cluster cluster;
     private final Membership membership;

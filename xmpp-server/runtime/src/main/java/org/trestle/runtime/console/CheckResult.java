@@ -40,16 +40,16 @@ public record CheckResult(CheckOutcome outcome, String description, String remed
     /** The exit code of a command that has done its work except for the items that it lists as missing. */
     public static final int EXIT_INCOMPLETE = 3;
 
-    private static final OutputFields<CheckResult> CHECK_FIELDS = OutputFields.<CheckResult>of()
-            .with("success", OutputSchema.FLAG, CheckResult::success)
-            .with("message", OutputSchema.TEXT, CheckResult::description);
+    private static final OutputFields<CheckResult> CHECK_FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, CheckResult::success)
+                    .with("message", OutputSchema.TEXT, CheckResult::description));
 
     /** The output of a list of checks. The command fails if any check failed. */
-    public static final OutputFields<List<CheckResult>> FIELDS = OutputFields.<List<CheckResult>>of()
-            .with("success", OutputSchema.FLAG, CheckResult::allPassed)
-            .with("checks", OutputSchema.list(CHECK_FIELDS), checks -> checks)
-            .withText(checks -> checks.stream().map(CheckResult::line).collect(Collectors.joining()))
-            .exit(checks -> allPassed(checks) ? 0 : 1);
+    public static final OutputFields<List<CheckResult>> FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, CheckResult::allPassed)
+                    .with("checks", OutputSchema.list(CHECK_FIELDS), checks -> checks)
+                    .withText(checks -> checks.stream().map(CheckResult::line).collect(Collectors.joining()))
+                    .exit(checks -> allPassed(checks) ? 0 : 1));
 
     /** Creates the result of a check that always reaches a conclusion, and whose description includes any remedy. */
     public CheckResult(boolean success, String description) {

@@ -23,7 +23,7 @@ public final class CommandDispatcher implements Console {
     private static final String JSON = "--json";
     private static final String HELP = "--help";
 
-    private final List<ConsoleCommand<?>> commands;
+    private final CommandCatalog commands;
     private final @Nullable String unknownCommand;
     private final CommandMatcher matcher;
     private final SuggestedCommands suggestedCommands;
@@ -32,21 +32,30 @@ public final class CommandDispatcher implements Console {
         this(commands, null);
     }
 
+    public CommandDispatcher(CommandCatalog commands) {
+        this(commands, null);
+    }
+
     /** @param unknownCommand the error for an unknown command, or null for one that suggests similar commands */
     public CommandDispatcher(List<ConsoleCommand<?>> commands, @Nullable String unknownCommand) {
+        this(CommandCatalog.of(commands), unknownCommand);
+    }
+
+    private CommandDispatcher(CommandCatalog commands, @Nullable String unknownCommand) {
         this.unknownCommand = unknownCommand;
-        this.commands = List.copyOf(commands);
+        this.commands = commands;
         this.matcher = new CommandMatcher(commands);
         this.suggestedCommands = new SuggestedCommands(matcher);
     }
 
+    /** Returns all commands, and builds those that have not been used yet. */
     public List<ConsoleCommand<?>> commands() {
-        return commands;
+        return commands.all();
     }
 
     /** Returns all commands in the format of {@code help --json}. */
     public String helpJson() {
-        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands), HelpPage.FIELDS).json());
+        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands.all()), HelpPage.FIELDS).json());
     }
 
     @Override

@@ -15,11 +15,11 @@ public record CommandFileResult(
         List<String> lines, @Nullable String file) {
     private static final Pattern CONTENT = Pattern.compile("data:;name=([^;]*);.*", Pattern.DOTALL);
 
-    public static final OutputFields<CommandFileResult> FIELDS = OutputFields.<CommandFileResult>of()
-            .with("success", OutputSchema.FLAG, saved -> true)
-            .with("messages", OutputSchema.list(OutputSchema.TEXT), CommandFileResult::lines)
-            .optional("file", OutputSchema.TEXT, CommandFileResult::file)
-            .withText(saved -> Confirmation.FIELDS.text(new Confirmation(saved.lines())));
+    public static final OutputFields<CommandFileResult> FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, saved -> true)
+                    .with("messages", OutputSchema.list(OutputSchema.TEXT), CommandFileResult::lines)
+                    .optional("file", OutputSchema.TEXT, CommandFileResult::file)
+                    .withText(saved -> Confirmation.FIELDS.text(new Confirmation(saved.lines()))));
 
     public CommandFileResult {
         lines = List.copyOf(lines);

@@ -1,13 +1,10 @@
 package org.trestle.runtime.console;
 
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.runtime.config.SpellingSuggestions;
@@ -30,25 +27,14 @@ public final class CommandMatcher {
             "database",
                     "the nodes replicate their data themselves; see \"xmpp cluster status\" and \"xmpp store status\"");
 
-    private final List<ConsoleCommand<?>> commands;
-
-    /** The commands by their words. Of two commands with the same words, the first counts. */
-    private final Map<List<String>, ConsoleCommand<?>> byPath = new HashMap<>();
-
-    /** The words that may follow each beginning of a command. */
-    private final Map<List<String>, Set<String>> followers = new HashMap<>();
+    private final CommandCatalog commands;
 
     public CommandMatcher(List<ConsoleCommand<?>> commands) {
-        this.commands = List.copyOf(commands);
-        for (ConsoleCommand<?> command : commands) {
-            List<String> path = command.path();
-            byPath.putIfAbsent(path, command);
-            for (int i = 0; i < path.size(); i++) {
-                followers
-                        .computeIfAbsent(path.subList(0, i), first -> new TreeSet<>())
-                        .add(path.get(i));
-            }
-        }
+        this(CommandCatalog.of(commands));
+    }
+
+    CommandMatcher(CommandCatalog commands) {
+        this.commands = commands;
     }
 
     /**
@@ -57,9 +43,11 @@ public final class CommandMatcher {
      */
     public @Nullable ConsoleCommand<?> find(List<String> typed) {
         ConsoleCommand<?> found = null;
-        for (int size = 1; size <= typed.size() && followers.containsKey(typed.subList(0, size - 1)); size++) {
+        for (int size = 1;
+                size <= typed.size() && !next(typed.subList(0, size - 1)).isEmpty();
+                size++) {
             List<String> path = typed.subList(0, size);
-            ConsoleCommand<?> command = byPath.get(path);
+            ConsoleCommand<?> command = commands.named(path);
             if (command != null
                     && (size == typed.size()
                             || command.usage().maxArguments() > 0
@@ -110,12 +98,9 @@ public final class CommandMatcher {
 
     /** Returns whether the word is a complete command of XMPP and of something else, as "restart" is. */
     private boolean isAmbiguous(String word) {
-        List<String> owners = commands.stream()
-                .map(ConsoleCommand::path)
-                .filter(path -> path.size() == 2 && path.get(1).equals(word))
-                .map(path -> path.get(0))
-                .toList();
-        return owners.contains(XMPP) && owners.size() > 1;
+        return commands.named(List.of(XMPP, word)) != null
+                && next(List.of()).stream()
+                        .anyMatch(first -> !first.equals(XMPP) && commands.named(List.of(first, word)) != null);
     }
 
     private static List<String> prepend(String first, List<String> words) {
@@ -215,7 +200,7 @@ public final class CommandMatcher {
      * of each. For example, "certs" yields "xmpp certs" and "turn certs".
      */
     private List<String> withFirstWordOmitted(String word) {
-        return commands.stream()
+        return commands.all().stream()
                 .filter(command ->
                         command.path().size() > 1 && command.path().get(1).equals(word))
                 .map(command -> command.path().get(0) + " " + word)
@@ -225,14 +210,13 @@ public final class CommandMatcher {
 
     /** Returns the command words that may follow these words. */
     public Set<String> next(List<String> words) {
-        return Collections.unmodifiableSet(followers.getOrDefault(words, Set.of()));
+        return commands.next(words);
     }
 
     /** Returns all commands whose names begin with these words. */
     public List<ConsoleCommand<?>> under(List<String> words) {
-        return commands.stream()
-                .filter(command -> command.path().size() >= words.size()
-                        && command.path().subList(0, words.size()).equals(words))
+        return commands.all().stream()
+                .filter(command -> CommandGroup.startsWith(command.path(), words))
                 .toList();
     }
 }

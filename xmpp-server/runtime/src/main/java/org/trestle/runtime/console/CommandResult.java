@@ -5,11 +5,11 @@ import org.trestle.protocol.json.Json;
 
 /** The result of a command, together with the fields that render it as text or JSON. */
 record CommandResult<R>(R value, OutputFields<R> fields) {
-    private static final OutputFields<String> FAILED = OutputFields.<String>of()
-            .with("success", OutputSchema.FLAG, message -> false)
-            .with("error", OutputSchema.TEXT, message -> message)
-            .withText(message -> "FAILURE: " + TerminalEscaper.of(message) + "\n")
-            .exit(message -> 1);
+    private static final OutputFields<String> FAILED =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, message -> false)
+                    .with("error", OutputSchema.TEXT, message -> message)
+                    .withText(message -> "FAILURE: " + TerminalEscaper.of(message) + "\n")
+                    .exit(message -> 1));
 
     /** Returns the result of a command that failed. */
     static CommandResult<String> failed(String code, String message) {

@@ -63,22 +63,22 @@ public record ConsoleCommand<R>(
     }
 
     /** The description of a command in the output of {@code help --json}. */
-    static final OutputFields<ConsoleCommand<?>> FIELDS = OutputFields.<ConsoleCommand<?>>of()
-            .with("words", OutputSchema.TEXT, ConsoleCommand::words)
-            .with("summary", OutputSchema.TEXT, ConsoleCommand::summary)
-            .with(
-                    "right",
-                    OutputSchema.TEXT,
-                    command -> command.permission().name().toLowerCase(java.util.Locale.ROOT))
-            .with(
-                    "arguments",
-                    OutputSchema.list(Usage.Parameter.FIELDS),
-                    command -> command.usage().arguments())
-            .with(
-                    "options",
-                    OutputSchema.list(Usage.Parameter.FIELDS),
-                    command -> command.usage().options())
-            .with("result", new ResultSchema(), ConsoleCommand::describedResult);
+    static final OutputFields<ConsoleCommand<?>> FIELDS =
+            OutputFields.of(fields -> fields.with("words", OutputSchema.TEXT, ConsoleCommand::words)
+                    .with("summary", OutputSchema.TEXT, ConsoleCommand::summary)
+                    .with(
+                            "right",
+                            OutputSchema.TEXT,
+                            command -> command.permission().name().toLowerCase(java.util.Locale.ROOT))
+                    .with(
+                            "arguments",
+                            OutputSchema.list(Usage.Parameter.FIELDS),
+                            command -> command.usage().arguments())
+                    .with(
+                            "options",
+                            OutputSchema.list(Usage.Parameter.FIELDS),
+                            command -> command.usage().options())
+                    .with("result", new ResultSchema(), ConsoleCommand::describedResult));
 
     public ConsoleCommand(
             String words,

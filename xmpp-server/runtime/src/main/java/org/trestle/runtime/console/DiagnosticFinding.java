@@ -56,12 +56,14 @@ public record DiagnosticFinding(
         STRENGTH
     }
 
-    public static final OutputFields<DiagnosticFinding> FIELDS = OutputFields.<DiagnosticFinding>of()
-            .with("layer", OutputSchema.TEXT, finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
+    public static final OutputFields<DiagnosticFinding> FIELDS = OutputFields.of(fields -> fields.with(
+                    "layer",
+                    OutputSchema.TEXT,
+                    finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
             .with("stops", OutputSchema.list(OutputSchema.TEXT), DiagnosticFinding::stopped)
             .with("words", OutputSchema.TEXT, DiagnosticFinding::description)
             .with("cure", OutputSchema.TEXT, DiagnosticFinding::remedy)
-            .with("result", OutputSchema.TEXT, finding -> finding.outcome().jsonName());
+            .with("result", OutputSchema.TEXT, finding -> finding.outcome().jsonName()));
 
     public DiagnosticFinding {
         functions = Set.copyOf(functions);

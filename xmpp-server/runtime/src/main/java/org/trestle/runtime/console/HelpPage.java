@@ -10,10 +10,10 @@ record HelpPage(String text, List<ConsoleCommand<?>> commands) {
     /** The maximum width of the usage column in the complete list. A longer usage text does not widen the column. */
     private static final int MAX_USAGE_COLUMNS = 81;
 
-    static final OutputFields<HelpPage> FIELDS = OutputFields.<HelpPage>of()
-            .with("text", OutputSchema.TEXT, HelpPage::text)
-            .with("commands", OutputSchema.list(ConsoleCommand.FIELDS), HelpPage::commands)
-            .withText(HelpPage::text);
+    static final OutputFields<HelpPage> FIELDS =
+            OutputFields.of(fields -> fields.with("text", OutputSchema.TEXT, HelpPage::text)
+                    .with("commands", OutputSchema.list(ConsoleCommand.FIELDS), HelpPage::commands)
+                    .withText(HelpPage::text));
 
     /**
      * Returns the help for a topic, or for the commands that begin with the typed words.

@@ -5,7 +5,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.base.text.TerminalEscaper;
@@ -19,14 +21,20 @@ public final class OutputFields<T> implements OutputSchema<T> {
     /** The text shown for a value that is not set. */
     static final String NONE = "none";
 
-    private final List<Field<T, ?>> fields;
-    private final @Nullable Function<T, String> formatter;
-    private final ToIntFunction<T> exit;
+    private final Supplier<Layout<T>> layout;
 
-    private OutputFields(List<Field<T, ?>> fields, @Nullable Function<T, String> formatter, ToIntFunction<T> exit) {
-        this.fields = List.copyOf(fields);
-        this.formatter = formatter;
-        this.exit = exit;
+    private OutputFields(Supplier<Layout<T>> layout) {
+        this.layout = new Lazy<>(layout);
+    }
+
+    /** @param formatter null for one labelled line per field */
+    private record Layout<T>(
+            List<Field<T, ?>> fields, @Nullable Function<T, String> formatter, ToIntFunction<T> exit) {
+        Layout<T> with(Field<T, ?> field) {
+            List<Field<T, ?>> more = new ArrayList<>(fields);
+            more.add(field);
+            return new Layout<>(List.copyOf(more), formatter, exit);
+        }
     }
 
     /** Extracts a field's value; returns null if it is not set. */
@@ -70,9 +78,23 @@ public final class OutputFields<T> implements OutputSchema<T> {
         }
     }
 
-    /** Returns an instance without fields. */
-    public static <T> OutputFields<T> of() {
-        return new OutputFields<>(List.of(), null, source -> 0);
+    /**
+     * Returns the fields that {@code declaration} adds to an empty instance. It runs at the first use, because each getter
+     * costs a class, and a node never shows most results.
+     */
+    public static <T> OutputFields<T> of(UnaryOperator<OutputFields<T>> declaration) {
+        return new OutputFields<>(() -> declaration
+                .apply(new OutputFields<>(() -> new Layout<T>(List.of(), null, source -> 0)))
+                .layout
+                .get());
+    }
+
+    private OutputFields<T> derive(UnaryOperator<Layout<T>> change) {
+        return new OutputFields<>(() -> change.apply(layout.get()));
+    }
+
+    private List<Field<T, ?>> fields() {
+        return layout.get().fields();
     }
 
     /** Adds a field that has its own line in text output. */
@@ -96,9 +118,7 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     private OutputFields<T> with(Field<T, ?> field) {
-        List<Field<T, ?>> more = new ArrayList<>(fields);
-        more.add(field);
-        return new OutputFields<>(more, formatter, exit);
+        return derive(base -> base.with(field));
     }
 
     /**
@@ -106,12 +126,12 @@ public final class OutputFields<T> implements OutputSchema<T> {
      * of that output must end with a newline.
      */
     public OutputFields<T> withText(Function<T, String> text) {
-        return new OutputFields<>(fields, text, exit);
+        return derive(base -> new Layout<>(base.fields(), text, base.exit()));
     }
 
     /** Sets the exit code: 0 for success and 1 for failure. Some commands use further codes. */
     public OutputFields<T> exit(ToIntFunction<T> code) {
-        return new OutputFields<>(fields, formatter, code);
+        return derive(base -> new Layout<>(base.fields(), base.formatter(), code));
     }
 
     /**
@@ -119,11 +139,10 @@ public final class OutputFields<T> implements OutputSchema<T> {
      * text, each element is preceded by a line of asterisks, and an empty list prints the message {@code none}.
      */
     public static <T> OutputFields<List<T>> blocks(String name, OutputFields<T> each, String none) {
-        return OutputFields.<List<T>>of()
-                .with(name, OutputSchema.list(each), all -> all)
+        return OutputFields.<List<T>>of(empty -> empty.with(name, OutputSchema.list(each), all -> all)
                 .withText(all -> all.isEmpty()
                         ? none + "\n"
-                        : all.stream().map(one -> "***\n" + each.text(one)).collect(Collectors.joining()));
+                        : all.stream().map(one -> "***\n" + each.text(one)).collect(Collectors.joining())));
     }
 
     /**
@@ -132,27 +151,27 @@ public final class OutputFields<T> implements OutputSchema<T> {
      */
     public static <T> OutputFields<List<T>> lines(
             String name, OutputSchema<? super T> each, Function<T, String> line, String none) {
-        return OutputFields.<List<T>>of()
-                .with(name, OutputSchema.list(each), all -> all)
+        return OutputFields.<List<T>>of(empty -> empty.with(name, OutputSchema.list(each), all -> all)
                 .withText(all -> all.isEmpty()
                         ? none + "\n"
-                        : all.stream().map(one -> line.apply(one) + "\n").collect(Collectors.joining()));
+                        : all.stream().map(one -> line.apply(one) + "\n").collect(Collectors.joining())));
     }
 
     /** Returns the text output; every line ends with a newline. */
     public String text(T source) {
+        Function<T, String> formatter = layout.get().formatter();
         return formatter == null ? labelled(source) : formatter.apply(source);
     }
 
     /** Formats one line per label, with the colons aligned. */
     private String labelled(T source) {
-        int width = fields.stream()
+        int width = fields().stream()
                 .filter(field -> !field.lines(source).isEmpty())
                 .mapToInt(field -> field.label().length())
                 .max()
                 .orElse(0);
         StringBuilder text = new StringBuilder();
-        for (Field<T, ?> field : fields) {
+        for (Field<T, ?> field : fields()) {
             for (String line : field.lines(source)) {
                 text.append(field.label())
                         .append(" ".repeat(width - field.label().length()))
@@ -165,18 +184,18 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     boolean has(String name) {
-        return fields.stream().anyMatch(field -> field.name().equals(name));
+        return fields().stream().anyMatch(field -> field.name().equals(name));
     }
 
     /** Returns the exit code of a command with this result. */
     public int exitCode(T source) {
-        return exit.applyAsInt(source);
+        return layout.get().exit().applyAsInt(source);
     }
 
     @Override
     public void write(JsonGenerator json, T source) {
         json.writeStartObject();
-        for (Field<T, ?> field : fields) {
+        for (Field<T, ?> field : fields()) {
             field.write(json, source);
         }
         json.writeEndObject();
@@ -189,13 +208,13 @@ public final class OutputFields<T> implements OutputSchema<T> {
         // Describe each JSON name only once. A field may be declared twice, with alternative labels for the text
         // output.
         Set<String> described = new HashSet<>();
-        for (Field<T, ?> field : fields) {
+        for (Field<T, ?> field : fields()) {
             if (described.add(field.name())) {
                 field.describe(json);
             }
         }
         json.writeEndObject();
-        List<String> required = fields.stream()
+        List<String> required = fields().stream()
                 .filter(field -> !field.optional())
                 .map(Field::name)
                 .distinct()

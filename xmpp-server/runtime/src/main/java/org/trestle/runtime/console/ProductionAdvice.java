@@ -7,9 +7,9 @@ import org.trestle.base.text.TerminalEscaper;
  * affects the doctor's verdict.
  */
 public record ProductionAdvice(String description, String remedy) {
-    public static final OutputFields<ProductionAdvice> FIELDS = OutputFields.<ProductionAdvice>of()
-            .with("words", OutputSchema.TEXT, ProductionAdvice::description)
-            .with("cure", OutputSchema.TEXT, ProductionAdvice::remedy);
+    public static final OutputFields<ProductionAdvice> FIELDS =
+            OutputFields.of(fields -> fields.with("words", OutputSchema.TEXT, ProductionAdvice::description)
+                    .with("cure", OutputSchema.TEXT, ProductionAdvice::remedy));
 
     /** Returns the advice as console output: the description, and then the indented remedy. */
     public String text() {

@@ -47,8 +47,8 @@ final class SuggestedCommands {
         return SUGGESTED.matcher(qualified).replaceAll(found -> {
             String family = found.group(1);
             boolean isProgram = family.equals("xmpp") || (hasAll && !WITHOUT_PROGRAM.contains(family));
-            boolean isCommand = !matcher.under(List.of(family, found.group(2))).isEmpty();
-            return Matcher.quoteReplacement((isCommand && !isProgram ? "trestle " : "") + found.group());
+            boolean needsPrefix = !isProgram && matcher.next(List.of(family)).contains(found.group(2));
+            return Matcher.quoteReplacement((needsPrefix ? "trestle " : "") + found.group());
         });
     }
 }

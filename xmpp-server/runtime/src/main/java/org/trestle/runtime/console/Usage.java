@@ -58,18 +58,18 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
      * @param choices the allowed values; empty if any value is allowed
      */
     public record Parameter(String name, Type type, boolean required, boolean repeated, List<String> choices) {
-        static final OutputFields<Parameter> FIELDS = OutputFields.<Parameter>of()
-                .with("name", OutputSchema.TEXT, Parameter::name)
-                .with(
-                        "type",
-                        OutputSchema.TEXT,
-                        parameter -> parameter.type().name().toLowerCase(Locale.ROOT))
-                .with("required", OutputSchema.FLAG, Parameter::required)
-                .with("repeated", OutputSchema.FLAG, Parameter::repeated)
-                .optional(
-                        "words",
-                        OutputSchema.list(OutputSchema.TEXT),
-                        parameter -> parameter.choices().isEmpty() ? null : parameter.choices());
+        static final OutputFields<Parameter> FIELDS =
+                OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Parameter::name)
+                        .with(
+                                "type",
+                                OutputSchema.TEXT,
+                                parameter -> parameter.type().name().toLowerCase(Locale.ROOT))
+                        .with("required", OutputSchema.FLAG, Parameter::required)
+                        .with("repeated", OutputSchema.FLAG, Parameter::repeated)
+                        .optional(
+                                "words",
+                                OutputSchema.list(OutputSchema.TEXT),
+                                parameter -> parameter.choices().isEmpty() ? null : parameter.choices()));
 
         /**
          * Returns this parameter's field name in the HTTP API, normally its name without leading hyphens. A parameter

@@ -18,6 +18,7 @@ public final class ConnectorCapability {
             .feature(ProgramReportFeature::new)
             .install(ConnectorCapability::install)
             .commands(
+                    "connector init",
                     ConnectorCommands::definitions,
                     (node, parts) -> new ConnectorCommands(
                             node.cluster(), node.callBridges(), node.config().data(), parts.nodes()))

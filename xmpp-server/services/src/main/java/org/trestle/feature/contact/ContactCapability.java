@@ -7,7 +7,7 @@ import org.trestle.admin.capability.NodeContext;
 public final class ContactCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(ContactFeature::new)
-            .commands(ContactCommands::definitions, node -> new ContactCommands(node.cluster()))
+            .commands("xmpp contact", ContactCommands::definitions, node -> new ContactCommands(node.cluster()))
             .settings(ContactCommands::settings)
             .build();
 

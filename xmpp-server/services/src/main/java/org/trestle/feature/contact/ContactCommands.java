@@ -23,10 +23,10 @@ final class ContactCommands {
     private static final String NO_CONTACTS =
             "no addresses are published; add some with \"xmpp contact set <role> <address>…\"\n";
 
-    private static final OutputFields<Map<String, String>> CONTACTS = contactFields();
+    private static final OutputFields<Map<String, String>> CONTACTS = OutputFields.of(ContactCommands::contactFields);
 
-    private static OutputFields<Map<String, String>> contactFields() {
-        OutputFields<Map<String, String>> all = OutputFields.of();
+    private static OutputFields<Map<String, String>> contactFields(OutputFields<Map<String, String>> empty) {
+        OutputFields<Map<String, String>> all = empty;
         for (String role : ContactFeature.ROLES) {
             all = all.optional(role, role, OutputSchema.TEXT, published -> published.get(role));
         }

@@ -47,11 +47,11 @@ public final class SecretRotationCommands {
     /** @param generated the new secret, or null if the operator has chosen it */
     private record Rotation(String name, @Nullable String generated, String fingerprint, String oldFingerprint) {}
 
-    private static final OutputFields<Rotation> FIELDS = OutputFields.<Rotation>of()
-            .with("Name", "name", OutputSchema.TEXT, Rotation::name)
-            .optional("New secret", "secret", OutputSchema.TEXT, Rotation::generated)
-            .with("Fingerprint", "fingerprint", OutputSchema.TEXT, Rotation::fingerprint)
-            .with("Old fingerprint", "oldFingerprint", OutputSchema.TEXT, Rotation::oldFingerprint);
+    private static final OutputFields<Rotation> FIELDS =
+            OutputFields.of(fields -> fields.with("Name", "name", OutputSchema.TEXT, Rotation::name)
+                    .optional("New secret", "secret", OutputSchema.TEXT, Rotation::generated)
+                    .with("Fingerprint", "fingerprint", OutputSchema.TEXT, Rotation::fingerprint)
+                    .with("Old fingerprint", "oldFingerprint", OutputSchema.TEXT, Rotation::oldFingerprint));
 
     private final Kind kind;
     private final NodeContext node;

@@ -12,7 +12,7 @@ import org.trestle.xmpp.feature.ImplementedSpecification;
 public final class TraceCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature((earlier, parts) -> new TapFeature(parts.find(StanzaTracer.class)))
-            .commands(TraceCommands::definitions, TraceCapability::commands)
+            .commands("xmpp trace", TraceCommands::definitions, TraceCapability::commands)
             .build();
 
     private TraceCapability() {}

@@ -21,22 +21,22 @@ final class TraceOutput {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    private static final OutputFields<StanzaTracer.Line> LINE = OutputFields.<StanzaTracer.Line>of()
-            .with("at", OutputSchema.TEXT, StanzaTracer.Line::at)
-            .with("node", OutputSchema.TEXT, StanzaTracer.Line::node)
-            .with("direction", OutputSchema.TEXT, StanzaTracer.Line::direction)
-            .with("peer", OutputSchema.TEXT, StanzaTracer.Line::peer)
-            .with("xml", OutputSchema.TEXT, StanzaTracer.Line::xml);
+    private static final OutputFields<StanzaTracer.Line> LINE =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, StanzaTracer.Line::at)
+                    .with("node", OutputSchema.TEXT, StanzaTracer.Line::node)
+                    .with("direction", OutputSchema.TEXT, StanzaTracer.Line::direction)
+                    .with("peer", OutputSchema.TEXT, StanzaTracer.Line::peer)
+                    .with("xml", OutputSchema.TEXT, StanzaTracer.Line::xml));
 
-    static final OutputFields<TraceOutput> FIELDS = OutputFields.<TraceOutput>of()
-            .with("stanzas", OutputSchema.list(LINE), output -> output.lines)
-            .with("skipped", OutputSchema.NUMBER, output -> output.skipped)
-            .with("limitReached", OutputSchema.FLAG, TraceOutput::isFull)
-            .with(
-                    "incompleteNodes",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    output -> List.copyOf(output.incompleteNodes))
-            .withText(output -> output.unprinted() + output.summary());
+    static final OutputFields<TraceOutput> FIELDS =
+            OutputFields.of(fields -> fields.with("stanzas", OutputSchema.list(LINE), output -> output.lines)
+                    .with("skipped", OutputSchema.NUMBER, output -> output.skipped)
+                    .with("limitReached", OutputSchema.FLAG, TraceOutput::isFull)
+                    .with(
+                            "incompleteNodes",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            output -> List.copyOf(output.incompleteNodes))
+                    .withText(output -> output.unprinted() + output.summary()));
 
     private final int limit;
     private final List<StanzaTracer.Line> lines = new ArrayList<>();

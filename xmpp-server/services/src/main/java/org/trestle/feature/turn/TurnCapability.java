@@ -19,15 +19,18 @@ public final class TurnCapability {
 
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "turn, probe turn",
                     TurnCommands::definitions,
                     (node, parts) -> new TurnCommands(
                             node.cluster(),
                             parts.turn(),
                             new RelayRefusalCollector(parts.turn().journal(), node.cluster())))
             .commands(
+                    "turn",
                     TurnListenerCommands::definitions,
                     (node, parts) -> new TurnListenerCommands(node.cluster(), parts.identities(), parts.turn()))
             .commands(
+                    "turn",
                     TurnCredentialCommands::definitions,
                     (node, parts) -> new TurnCredentialCommands(node.cluster(), parts.turn()))
             .install((node, parts) -> node.hooks().add(new TurnSubsystem(parts.turn(), parts.hasEdges())))

@@ -34,8 +34,8 @@ public final class TurnCommands {
     private static final String NOW = "--now";
     private static final String WAIT = "--wait";
 
-    private static final OutputFields<KnownRelay> RELAY = OutputFields.<KnownRelay>of()
-            .with("Node", "node", OutputSchema.TEXT, KnownRelay::name)
+    private static final OutputFields<KnownRelay> RELAY = OutputFields.of(fields -> fields.with(
+                    "Node", "node", OutputSchema.TEXT, KnownRelay::name)
             .with(
                     "Address",
                     "address",
@@ -60,7 +60,7 @@ public final class TurnCommands {
                             ? null
                             : known.relay().tlsHost())
             .with("Load", "load", OutputSchema.TEXT, known -> known.relay().load() + " %")
-            .with("STATUS", "status", OutputSchema.TEXT, TurnCommands::condition);
+            .with("STATUS", "status", OutputSchema.TEXT, TurnCommands::condition));
 
     private static final OutputFields<List<KnownRelay>> RELAYS =
             OutputFields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");

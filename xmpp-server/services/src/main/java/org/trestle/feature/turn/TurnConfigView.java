@@ -9,8 +9,8 @@ import org.trestle.turn.credentials.StaticUser;
 
 /** The output of the {@code turn} command: the configuration of this node's relay. */
 record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credentials, RelayStatus now) {
-    static final OutputFields<TurnConfigView> FIELDS = OutputFields.<TurnConfigView>of()
-            .with("Enabled", "enabled", OutputSchema.FLAG, TurnConfigView::enabled)
+    static final OutputFields<TurnConfigView> FIELDS = OutputFields.of(fields -> fields.with(
+                    "Enabled", "enabled", OutputSchema.FLAG, TurnConfigView::enabled)
             .with(
                     "Username",
                     "users",
@@ -68,7 +68,7 @@ record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credenti
                     "listen",
                     OutputSchema.column(OutputSchema.TEXT),
                     turn -> turn.now().listening())
-            .with("STATUS", "status", OutputSchema.TEXT, turn -> turn.now().message());
+            .with("STATUS", "status", OutputSchema.TEXT, turn -> turn.now().message()));
 
     private String shortTerm() {
         return credentials.newest() == null || !credentials.timeLimited() ? "disabled" : "enabled";

@@ -56,8 +56,7 @@ public final class TurnCredentialCommands {
 
     private record IssuedWithRealm(IssuedCredentials issued, String realm) {}
 
-    private static final OutputFields<IssuedWithRealm> ISSUED = OutputFields.<IssuedWithRealm>of()
-            .with(
+    private static final OutputFields<IssuedWithRealm> ISSUED = OutputFields.of(fields -> fields.with(
                     "Username",
                     "username",
                     OutputSchema.TEXT,
@@ -68,7 +67,7 @@ public final class TurnCredentialCommands {
                     OutputSchema.TEXT,
                     here -> here.issued().password())
             .with("Realm", "realm", OutputSchema.TEXT, IssuedWithRealm::realm)
-            .with("Expires", "expires", OutputSchema.TEXT, here -> here.issued().expires());
+            .with("Expires", "expires", OutputSchema.TEXT, here -> here.issued().expires()));
 
     private final Cluster cluster;
     private final TurnAdminOperations turn;

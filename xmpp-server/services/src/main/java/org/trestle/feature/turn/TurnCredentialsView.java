@@ -27,19 +27,18 @@ record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duratio
         }
     }
 
-    private static final OutputFields<Item<StaticUser>> USER = OutputFields.<Item<StaticUser>>of()
-            .with("name", OutputSchema.TEXT, one -> one.value().name())
-            .optional("password", OutputSchema.TEXT, one -> one.secret(StaticUser::password));
+    private static final OutputFields<Item<StaticUser>> USER = OutputFields.of(
+            fields -> fields.with("name", OutputSchema.TEXT, one -> one.value().name())
+                    .optional("password", OutputSchema.TEXT, one -> one.secret(StaticUser::password)));
 
-    private static final OutputFields<Item<TurnRestSharedSecret>> KEY = OutputFields.<Item<TurnRestSharedSecret>>of()
-            .with("epoch", OutputSchema.NUMBER, one -> one.value().epoch())
+    private static final OutputFields<Item<TurnRestSharedSecret>> KEY = OutputFields.of(fields -> fields.with(
+                    "epoch", OutputSchema.NUMBER, one -> one.value().epoch())
             .with("valid", OutputSchema.FLAG, one -> one.value().valid())
             .with("made", OutputSchema.TEXT, one -> one.value().created())
-            .optional("secret", OutputSchema.TEXT, one -> one.secret(TurnRestSharedSecret::secret));
+            .optional("secret", OutputSchema.TEXT, one -> one.secret(TurnRestSharedSecret::secret)));
 
     private static final OutputFields<Map.Entry<String, Revocation>> REVOKED =
-            OutputFields.<Map.Entry<String, Revocation>>of()
-                    .with("name", OutputSchema.TEXT, Map.Entry::getKey)
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Map.Entry::getKey)
                     .with(
                             "generation",
                             OutputSchema.NUMBER,
@@ -47,10 +46,10 @@ record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duratio
                     .with(
                             "upToEpoch",
                             OutputSchema.NUMBER,
-                            revoked -> revoked.getValue().upToEpoch());
+                            revoked -> revoked.getValue().upToEpoch()));
 
-    static final OutputFields<TurnCredentialsView> FIELDS = OutputFields.<TurnCredentialsView>of()
-            .with("realm", OutputSchema.TEXT, TurnCredentialsView::realm)
+    static final OutputFields<TurnCredentialsView> FIELDS = OutputFields.of(fields -> fields.with(
+                    "realm", OutputSchema.TEXT, TurnCredentialsView::realm)
             .with("lifetimeSeconds", OutputSchema.NUMBER, all -> all.lifetime().toSeconds())
             .with("users", OutputSchema.list(USER), all -> all.each(all.users()))
             .with(
@@ -61,7 +60,7 @@ record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duratio
                     "revoked",
                     OutputSchema.list(REVOKED),
                     all -> new TreeMap<>(all.credentials().revoked()).entrySet())
-            .withText(TurnCredentialsView::text);
+            .withText(TurnCredentialsView::text));
 
     private List<StaticUser> users() {
         return credentials.users().values().stream()

@@ -10,8 +10,8 @@ import org.trestle.turn.probe.RelayProbeResult.Outcome;
 
 /** Formats the output of {@code turn probe}. The command fails if any probe did not return, or if none could be sent. */
 final class TurnProbeView {
-    private static final OutputFields<ProbeReport> PROBE = OutputFields.<ProbeReport>of()
-            .with("from", OutputSchema.TEXT, ProbeReport::from)
+    private static final OutputFields<ProbeReport> PROBE = OutputFields.of(fields -> fields.with(
+                    "from", OutputSchema.TEXT, ProbeReport::from)
             .with("to", OutputSchema.TEXT, ProbeReport::to)
             .with("transport", OutputSchema.TEXT, ProbeReport::transport)
             .with("outcome", OutputSchema.TEXT, probed -> probed.verdict().outcome())
@@ -20,17 +20,17 @@ final class TurnProbeView {
                     "roundTripMillis",
                     OutputSchema.NUMBER,
                     probed -> probed.verdict().roundTripMillis())
-            .with("words", OutputSchema.TEXT, probed -> probed.verdict().message());
+            .with("words", OutputSchema.TEXT, probed -> probed.verdict().message()));
 
-    static final OutputFields<List<ProbeReport>> FIELDS = OutputFields.<List<ProbeReport>>of()
-            .with("success", OutputSchema.FLAG, TurnProbeView::relayed)
-            .with("result", OutputSchema.TEXT, probes -> outcome(probes).jsonName())
-            .with("probes", OutputSchema.list(PROBE), probes -> probes)
-            .withText(probes -> probes.isEmpty()
-                    ? CheckOutcome.NOT_VERIFIED.prefix()
-                            + "no relay offers this transport; \"turn tls <port>\" enables TLS\n"
-                    : probes.stream().map(TurnProbeView::line).collect(Collectors.joining()))
-            .exit(probes -> relayed(probes) ? 0 : 1);
+    static final OutputFields<List<ProbeReport>> FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, TurnProbeView::relayed)
+                    .with("result", OutputSchema.TEXT, probes -> outcome(probes).jsonName())
+                    .with("probes", OutputSchema.list(PROBE), probes -> probes)
+                    .withText(probes -> probes.isEmpty()
+                            ? CheckOutcome.NOT_VERIFIED.prefix()
+                                    + "no relay offers this transport; \"turn tls <port>\" enables TLS\n"
+                            : probes.stream().map(TurnProbeView::line).collect(Collectors.joining()))
+                    .exit(probes -> relayed(probes) ? 0 : 1));
 
     private TurnProbeView() {}
 

@@ -7,8 +7,8 @@ import org.trestle.runtime.console.OutputSchema;
 
 /** Formats the output of {@code turn refusals}. */
 final class TurnRefusalsView {
-    private static final OutputFields<NodeRefusal> REFUSAL = OutputFields.<NodeRefusal>of()
-            .with("cause", OutputSchema.TEXT, refusal -> refusal.line().cause())
+    private static final OutputFields<NodeRefusal> REFUSAL = OutputFields.of(fields -> fields.with(
+                    "cause", OutputSchema.TEXT, refusal -> refusal.line().cause())
             .with("code", OutputSchema.NUMBER, NodeRefusal::code)
             .with("address", OutputSchema.TEXT, refusal -> refusal.line().address())
             .optional("username", OutputSchema.TEXT, refusal -> refusal.line().username())
@@ -16,7 +16,7 @@ final class TurnRefusalsView {
             .with("count", OutputSchema.NUMBER, refusal -> refusal.line().count())
             .with("first", OutputSchema.TEXT, refusal -> refusal.line().first())
             .with("last", OutputSchema.TEXT, refusal -> refusal.line().last())
-            .with("node", OutputSchema.TEXT, NodeRefusal::node);
+            .with("node", OutputSchema.TEXT, NodeRefusal::node));
 
     static final OutputFields<List<NodeRefusal>> FIELDS = OutputFields.lines(
             "refusals",

@@ -42,8 +42,8 @@ record TurnStatus(
     /** The maximum number of users in the text output. The JSON output contains all users. */
     private static final int MAX_USERS_SHOWN = 20;
 
-    private static final OutputFields<TurnStatus> NUMBERS = OutputFields.<TurnStatus>of()
-            .with("STATUS", "status", OutputSchema.TEXT, now -> now.relaying().message())
+    private static final OutputFields<TurnStatus> NUMBERS = OutputFields.of(fields -> fields.with(
+                    "STATUS", "status", OutputSchema.TEXT, now -> now.relaying().message())
             .with("Clients", "clients", OutputSchema.NUMBER, now -> now.usage().clients())
             .with("Relays over UDP", "relaysUdp", OutputSchema.NUMBER, now -> now.over(Transport.UDP, Transport.DTLS))
             .with("Relays over TCP", "relaysTcp", OutputSchema.NUMBER, now -> now.over(Transport.TCP, Transport.TLS))
@@ -55,17 +55,17 @@ record TurnStatus(
                     "Stops at",
                     "deadline",
                     OutputSchema.TEXT,
-                    now -> now.relaying().deadline());
+                    now -> now.relaying().deadline()));
 
-    private static final OutputFields<RelayUsage.User> USER = OutputFields.<RelayUsage.User>of()
-            .with("allocations", OutputSchema.NUMBER, RelayUsage.User::allocations)
-            .with("packetsToPeers", OutputSchema.NUMBER, RelayUsage.User::packetsToPeer)
-            .with("bytesToPeers", OutputSchema.NUMBER, RelayUsage.User::bytesToPeer)
-            .with("packetsToClients", OutputSchema.NUMBER, RelayUsage.User::packetsToClient)
-            .with("bytesToClients", OutputSchema.NUMBER, RelayUsage.User::bytesToClient);
+    private static final OutputFields<RelayUsage.User> USER =
+            OutputFields.of(fields -> fields.with("allocations", OutputSchema.NUMBER, RelayUsage.User::allocations)
+                    .with("packetsToPeers", OutputSchema.NUMBER, RelayUsage.User::packetsToPeer)
+                    .with("bytesToPeers", OutputSchema.NUMBER, RelayUsage.User::bytesToPeer)
+                    .with("packetsToClients", OutputSchema.NUMBER, RelayUsage.User::packetsToClient)
+                    .with("bytesToClients", OutputSchema.NUMBER, RelayUsage.User::bytesToClient));
 
-    private static final OutputFields<AllocationView> ALLOCATION = OutputFields.<AllocationView>of()
-            .with("User", "user", OutputSchema.TEXT, AllocationView::account)
+    private static final OutputFields<AllocationView> ALLOCATION = OutputFields.of(fields -> fields.with(
+                    "User", "user", OutputSchema.TEXT, AllocationView::account)
             .with("Client", "client", OutputSchema.TEXT, view -> view.client().client())
             .with(
                     "Transport",
@@ -89,12 +89,12 @@ record TurnStatus(
                     "Packets dropped",
                     "packetsDropped",
                     OutputSchema.NUMBER,
-                    view -> view.counts().packetsDropped());
+                    view -> view.counts().packetsDropped()));
 
-    private static final OutputFields<Allocations> ALLOCATIONS = OutputFields.<Allocations>of()
-            .with("items", OutputSchema.list(ALLOCATION), Allocations::items)
-            .with("offset", OutputSchema.NUMBER, Allocations::offset)
-            .with("total", OutputSchema.NUMBER, Allocations::total);
+    private static final OutputFields<Allocations> ALLOCATIONS =
+            OutputFields.of(fields -> fields.with("items", OutputSchema.list(ALLOCATION), Allocations::items)
+                    .with("offset", OutputSchema.NUMBER, Allocations::offset)
+                    .with("total", OutputSchema.NUMBER, Allocations::total));
 
     static final OutputFields<TurnStatus> FIELDS = NUMBERS.with(
                     "users", OutputSchema.map(USER), now -> now.usage().users())

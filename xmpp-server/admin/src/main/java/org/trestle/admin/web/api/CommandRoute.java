@@ -4,7 +4,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -17,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.admin.web.body.JsonRoute;
+import org.trestle.admin.web.body.LazyCachedResponseBody;
 import org.trestle.admin.web.body.RequestBodyParser;
 import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.admin.web.login.AdminPrincipal;
@@ -29,6 +29,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.runtime.console.ApiCommandCall;
 import org.trestle.runtime.console.CheckResult;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.Usage;
 import org.trestle.runtime.shell.ConsoleException;
@@ -44,12 +45,15 @@ public final class CommandRoute implements JsonRoute {
     /** The maximum body size in bytes, enough for a file with 100,000 users. */
     private static final int MAX_BODY_BYTES = 4 << 20;
 
-    private final Map<String, ConsoleCommand<?>> verbs;
+    /** The commands by their paths. The first request has them built off the event loop. */
+    private final LazyCachedResponseBody<Map<String, ConsoleCommand<?>>> verbs;
+
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
 
-    public CommandRoute(List<ConsoleCommand<?>> verbs, AdminAuthenticator administrators, WebCommandExecutor executor) {
-        this.verbs = verbs.stream().collect(Collectors.toMap(CommandRoute::path, Function.identity()));
+    public CommandRoute(CommandCatalog verbs, AdminAuthenticator administrators, WebCommandExecutor executor) {
+        this.verbs = new LazyCachedResponseBody<>(
+                () -> verbs.all().stream().collect(Collectors.toMap(CommandRoute::path, Function.identity())));
         this.administrators = administrators;
         this.executor = executor;
     }
@@ -106,7 +110,10 @@ public final class CommandRoute implements JsonRoute {
 
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
-        ConsoleCommand<?> verb = verbs.get(request.path());
+        return verbs.get().thenCompose(byPath -> authorize(request, byPath.get(request.path())));
+    }
+
+    private CompletionStage<HttpRouteResponse> authorize(HttpRequest request, @Nullable ConsoleCommand<?> verb) {
         ConsoleCommand.Permission needed = verb == null ? ConsoleCommand.Permission.LOOK : verb.permission();
         return administrators.authorize(request, needed, caller -> dispatch(request, verb, caller));
     }

@@ -1,7 +1,6 @@
 package org.trestle.admin.web.api;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.admin.web.body.JsonRoute;
@@ -14,16 +13,16 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
 import org.trestle.protocol.json.Json;
-import org.trestle.runtime.console.ConsoleCommand;
+import org.trestle.runtime.console.CommandCatalog;
 
 /** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
 public final class OpenApiRoute implements JsonRoute {
     private final LazyCachedResponseBody<ConstantResponse> document;
 
     /** @param otherPaths writes the descriptions of the paths that are not console commands */
-    public OpenApiRoute(List<ConsoleCommand<?>> commands, Json.Members otherPaths) {
+    public OpenApiRoute(CommandCatalog commands, Json.Members otherPaths) {
         this.document = new LazyCachedResponseBody<>(() -> new ConstantResponse(
-                "application/json", OpenApiWriter.of(commands, otherPaths).getBytes(StandardCharsets.UTF_8)));
+                "application/json", OpenApiWriter.of(commands.all(), otherPaths).getBytes(StandardCharsets.UTF_8)));
     }
 
     @Override

@@ -14,8 +14,8 @@ import org.trestle.base.budget.RequestCost;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpRouteResponse;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.CommandDispatcher;
-import org.trestle.runtime.console.ConsoleCommand;
 
 /** Serves the web pages and their assets. */
 public final class PageRoute implements HttpRoute {
@@ -36,7 +36,7 @@ public final class PageRoute implements HttpRoute {
      * @param commands the console commands, which the web pages can also run
      * @param others the other nodes to which a browser in a call can fail over
      */
-    public PageRoute(PageFiles files, List<ConsoleCommand<?>> commands, BrowserFailoverHosts others) {
+    public PageRoute(PageFiles files, CommandCatalog commands, BrowserFailoverHosts others) {
         this.others = others;
         this.files = files;
         this.commands = new LazyCachedResponseBody<>(() -> new PageFile(

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.protocol.json.Json;
+import org.trestle.runtime.console.CommandCatalog;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.testing.Repository;
@@ -52,8 +53,8 @@ final class PageRouteTest {
 
     private static final PageRoute PAGES = new PageRoute(
             new PageFiles(),
-            List.of(ConsoleCommand.change(
-                    "xmpp fly", "<where>", "lets it <b>fly</b>", request -> Confirmation.of("up"))),
+            CommandCatalog.of(List.of(ConsoleCommand.change(
+                    "xmpp fly", "<where>", "lets it <b>fly</b>", request -> Confirmation.of("up")))),
             new BrowserFailoverHosts(() -> List.of("xmpp2.example.com", "2001:db8::3"), List::of));
     private static TestHttpServer listener;
 

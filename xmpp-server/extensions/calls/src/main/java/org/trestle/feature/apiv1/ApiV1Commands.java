@@ -19,10 +19,10 @@ public final class ApiV1Commands {
     private static final String CISCO = "cisco";
     private static final String UNIFORM = "uniform";
 
-    private static final OutputFields<Boolean> STATUS = OutputFields.<Boolean>of()
-            .with("Paging", "paging", OutputSchema.TEXT, cisco -> cisco ? CISCO : UNIFORM)
-            .with("Spaces per page", "spacesPerPage", OutputSchema.NUMBER, ApiV1Operation.LIST_SPACES::pageSize)
-            .with("Calls per page", "callsPerPage", OutputSchema.NUMBER, ApiV1Operation.LIST_CALLS::pageSize);
+    private static final OutputFields<Boolean> STATUS = OutputFields.of(
+            fields -> fields.with("Paging", "paging", OutputSchema.TEXT, cisco -> cisco ? CISCO : UNIFORM)
+                    .with("Spaces per page", "spacesPerPage", OutputSchema.NUMBER, ApiV1Operation.LIST_SPACES::pageSize)
+                    .with("Calls per page", "callsPerPage", OutputSchema.NUMBER, ApiV1Operation.LIST_CALLS::pageSize));
 
     private final Cluster cluster;
 

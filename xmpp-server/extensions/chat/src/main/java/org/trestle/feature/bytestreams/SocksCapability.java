@@ -12,7 +12,7 @@ import org.trestle.admin.capability.NodeContext;
 public final class SocksCapability {
     public static final Capability<SocksProxy> DECLARATION = Capability.builder(SocksProxy.class)
             .feature((earlier, parts) -> new BytestreamsFeature(parts))
-            .commands(SocksCommands::definitions, (node, proxy) -> new SocksCommands(proxy))
+            .commands("xmpp socks", SocksCommands::definitions, (node, proxy) -> new SocksCommands(proxy))
             .install(SocksCapability::install)
             .settings(SocksCommands::settings)
             .table("socks-proxy", CONFIGURATION)

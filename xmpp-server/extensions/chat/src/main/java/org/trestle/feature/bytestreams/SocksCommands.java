@@ -23,8 +23,8 @@ public final class SocksCommands implements Subsystem {
 
     private record Status(SocksProxy.@Nullable StreamHost address, int connections) {}
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with("Offered", "offered", OutputSchema.FLAG, status -> status.address() != null)
+    private static final OutputFields<Status> STATUS = OutputFields.of(fields -> fields.with(
+                    "Offered", "offered", OutputSchema.FLAG, status -> status.address() != null)
             .optional(
                     "Host",
                     "host",
@@ -35,7 +35,7 @@ public final class SocksCommands implements Subsystem {
                     "port",
                     OutputSchema.NUMBER,
                     status -> status.address() == null ? null : status.address().port())
-            .with("Connections", "connections", OutputSchema.NUMBER, Status::connections);
+            .with("Connections", "connections", OutputSchema.NUMBER, Status::connections));
 
     private final SocksProxy proxy;
 

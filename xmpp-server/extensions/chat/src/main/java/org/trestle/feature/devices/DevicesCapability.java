@@ -14,6 +14,7 @@ public final class DevicesCapability {
         return Capability.builder()
                 .feature(() -> new DevicesFeature(pushDevices))
                 .commands(
+                        "xmpp user",
                         UserDeviceCommands::definitions,
                         node -> new UserDeviceCommands(node.cluster(), node.accounts(), pushDevices))
                 .helpAfter("xmpp user disconnect")

@@ -22,35 +22,35 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The commands that list a user's devices and FAST tokens (XEP-0484), and that log devices out. */
 public final class UserDeviceCommands {
-    private static final OutputFields<FastTokenSlots> CLIENT = OutputFields.<FastTokenSlots>of()
-            .with("Client", "client", OutputSchema.TEXT, FastTokenSlots::client)
-            .with(
-                    "Software",
-                    "software",
-                    OutputSchema.TEXT,
-                    client -> client.description().isEmpty() ? null : client.description())
-            .with(
-                    "Mechanism",
-                    "mechanism",
-                    OutputSchema.TEXT,
-                    client -> newest(client).mechanism().saslName())
-            .with(
-                    "Issued",
-                    "issued",
-                    OutputSchema.TEXT,
-                    client -> newest(client).issued())
-            .with(
-                    "Expires",
-                    "expires",
-                    OutputSchema.TEXT,
-                    client -> newest(client).expiry());
+    private static final OutputFields<FastTokenSlots> CLIENT =
+            OutputFields.of(fields -> fields.with("Client", "client", OutputSchema.TEXT, FastTokenSlots::client)
+                    .with(
+                            "Software",
+                            "software",
+                            OutputSchema.TEXT,
+                            client -> client.description().isEmpty() ? null : client.description())
+                    .with(
+                            "Mechanism",
+                            "mechanism",
+                            OutputSchema.TEXT,
+                            client -> newest(client).mechanism().saslName())
+                    .with(
+                            "Issued",
+                            "issued",
+                            OutputSchema.TEXT,
+                            client -> newest(client).issued())
+                    .with(
+                            "Expires",
+                            "expires",
+                            OutputSchema.TEXT,
+                            client -> newest(client).expiry()));
 
-    private static final OutputFields<Device> DEVICE = OutputFields.<Device>of()
-            .with("Client", "client", OutputSchema.TEXT, Device::name)
-            .with("Description", "description", OutputSchema.TEXT, Device::description)
-            .with("Sessions", "resources", OutputSchema.column(OutputSchema.TEXT), Device::resources)
-            .optional("Token issued", "tokenIssued", OutputSchema.TEXT, Device::tokenIssued)
-            .with("Push", "push", OutputSchema.FLAG, Device::push);
+    private static final OutputFields<Device> DEVICE =
+            OutputFields.of(fields -> fields.with("Client", "client", OutputSchema.TEXT, Device::name)
+                    .with("Description", "description", OutputSchema.TEXT, Device::description)
+                    .with("Sessions", "resources", OutputSchema.column(OutputSchema.TEXT), Device::resources)
+                    .optional("Token issued", "tokenIssued", OutputSchema.TEXT, Device::tokenIssued)
+                    .with("Push", "push", OutputSchema.FLAG, Device::push));
 
     private final Cluster cluster;
     private final AccountDevices devices;

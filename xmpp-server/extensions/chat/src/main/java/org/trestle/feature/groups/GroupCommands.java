@@ -57,8 +57,8 @@ public final class GroupCommands {
 
     private record Details(Group group, List<String> members, Map<String, Affiliation> rooms) {}
 
-    private static final OutputFields<Summary> SUMMARY = OutputFields.<Summary>of()
-            .with("group", OutputSchema.TEXT, summary -> summary.group().qualifiedName())
+    private static final OutputFields<Summary> SUMMARY = OutputFields.of(fields -> fields.with(
+                    "group", OutputSchema.TEXT, summary -> summary.group().qualifiedName())
             .with("description", OutputSchema.TEXT, summary -> summary.group().description())
             .with("sharedRoster", OutputSchema.FLAG, summary -> summary.group().sharedRoster())
             .optional("directory", OutputSchema.TEXT, summary -> summary.group().directory())
@@ -66,16 +66,15 @@ public final class GroupCommands {
                     "allAccountsOf",
                     OutputSchema.TEXT,
                     summary -> summary.group().allAccountsOf())
-            .with("members", OutputSchema.NUMBER, Summary::size);
+            .with("members", OutputSchema.NUMBER, Summary::size));
 
-    private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
-            .with("groups", OutputSchema.list(SUMMARY), Page::groups)
-            .with("offset", OutputSchema.NUMBER, Page::offset)
-            .with("total", OutputSchema.NUMBER, Page::total)
-            .withText(GroupCommands::text);
+    private static final OutputFields<Page> PAGE =
+            OutputFields.of(fields -> fields.with("groups", OutputSchema.list(SUMMARY), Page::groups)
+                    .with("offset", OutputSchema.NUMBER, Page::offset)
+                    .with("total", OutputSchema.NUMBER, Page::total)
+                    .withText(GroupCommands::text));
 
-    private static final OutputFields<Details> LABELLED = OutputFields.<Details>of()
-            .with(
+    private static final OutputFields<Details> LABELLED = OutputFields.of(fields -> fields.with(
                     "Group",
                     "group",
                     OutputSchema.TEXT,
@@ -102,7 +101,7 @@ public final class GroupCommands {
                     "allAccountsOf",
                     OutputSchema.TEXT,
                     details -> details.group().allAccountsOf())
-            .with("Members", "members", OutputSchema.column(OutputSchema.TEXT), Details::members);
+            .with("Members", "members", OutputSchema.column(OutputSchema.TEXT), Details::members));
 
     private static final OutputFields<Details> DETAILS = LABELLED.with(
                     "rooms", OutputSchema.map(OutputSchema.TEXT), GroupCommands::affiliations)

@@ -16,6 +16,7 @@ public final class GroupsCapability {
                     Capability.find(earlier, MucFeature.class), Capability.find(earlier, PubSubFeature.class)))
             .featureAfter(RosterFeature.class, GroupRostersFeature::new)
             .commands(
+                    "xmpp group",
                     GroupCommands::definitions,
                     (node, sync) -> new GroupCommands(node.cluster(), node.settings(), sync))
             .helpAfter("xmpp user import-contacts")

@@ -29,7 +29,7 @@ public final class MigrationReport {
      */
     static final int MAX_LISTED = 100;
 
-    public static final OutputFields<MigrationReport> FIELDS = fields();
+    public static final OutputFields<MigrationReport> FIELDS = OutputFields.of(MigrationReport::fields);
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
     private static final int MAX_LINE_CHARS = 500;
@@ -60,9 +60,9 @@ public final class MigrationReport {
         this.request = request;
     }
 
-    private static OutputFields<MigrationReport> fields() {
-        OutputFields<MigrationReport> fields = OutputFields.<MigrationReport>of()
-                .with("Result", "result", OutputSchema.TEXT, report -> report.summary);
+    private static OutputFields<MigrationReport> fields(OutputFields<MigrationReport> empty) {
+        OutputFields<MigrationReport> fields =
+                empty.with("Result", "result", OutputSchema.TEXT, report -> report.summary);
         for (MigratedRecordType kind : MigratedRecordType.values()) {
             fields = fields.with(kind.label(), kind.jsonName(), OutputSchema.NUMBER, report -> report.count(kind));
         }

@@ -26,6 +26,7 @@ public final class InvitationCapability {
                     Capability.find(earlier, RegisterFeature.class),
                     parts))
             .commands(
+                    "xmpp user reset, xmpp invite",
                     InvitationCommands::definitions,
                     (node, parts) -> new InvitationCommands(node, store(node), domain -> origin(node, parts, domain)))
             .install(InvitationCapability::install)

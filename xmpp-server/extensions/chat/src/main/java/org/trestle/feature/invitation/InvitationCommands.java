@@ -66,8 +66,8 @@ final class InvitationCommands {
 
     private record Page(List<Listed> links, int offset, int total) {}
 
-    private static final OutputFields<Listed> LISTED = OutputFields.<Listed>of()
-            .with("id", OutputSchema.TEXT, listed -> listed.stored().id())
+    private static final OutputFields<Listed> LISTED = OutputFields.of(fields -> fields.with(
+                    "id", OutputSchema.TEXT, listed -> listed.stored().id())
             .with(
                     "kind",
                     OutputSchema.TEXT,
@@ -77,46 +77,46 @@ final class InvitationCommands {
             .optional("inviter", OutputSchema.TEXT, listed -> inviter(listed.invitation()))
             .with("groups", OutputSchema.list(OutputSchema.TEXT), Listed::groups)
             .with("note", OutputSchema.TEXT, listed -> listed.invitation().note())
-            .with("expires", OutputSchema.TEXT, listed -> listed.invitation().expires());
+            .with("expires", OutputSchema.TEXT, listed -> listed.invitation().expires()));
 
-    private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
-            .with("links", OutputSchema.list(LISTED), Page::links)
-            .with("offset", OutputSchema.NUMBER, Page::offset)
-            .with("total", OutputSchema.NUMBER, Page::total)
-            .withText(InvitationCommands::text);
+    private static final OutputFields<Page> PAGE =
+            OutputFields.of(fields -> fields.with("links", OutputSchema.list(LISTED), Page::links)
+                    .with("offset", OutputSchema.NUMBER, Page::offset)
+                    .with("total", OutputSchema.NUMBER, Page::total)
+                    .withText(InvitationCommands::text));
 
-    private static final OutputFields<Created> LABELLED = OutputFields.<Created>of()
-            .optional("Link", "link", OutputSchema.TEXT, Created::link)
-            .with("For XMPP apps", "uri", OutputSchema.TEXT, Created::uri)
-            .optional(
-                    "Account",
-                    "jid",
-                    OutputSchema.TEXT,
-                    created -> created.listed().invitation().account())
-            .optional(
-                    "Groups",
-                    "groups",
-                    OutputSchema.column(OutputSchema.TEXT),
-                    created -> created.listed().groups().isEmpty()
-                            ? null
-                            : created.listed().groups())
-            .with(
-                    "Valid until",
-                    "expires",
-                    OutputSchema.TEXT,
-                    created -> created.listed().invitation().expires())
-            .with(
-                    "ID",
-                    "id",
-                    OutputSchema.TEXT,
-                    created -> created.listed().stored().id())
-            .optional("qr", OutputSchema.TEXT, Created::qr);
+    private static final OutputFields<Created> LABELLED =
+            OutputFields.of(fields -> fields.optional("Link", "link", OutputSchema.TEXT, Created::link)
+                    .with("For XMPP apps", "uri", OutputSchema.TEXT, Created::uri)
+                    .optional(
+                            "Account",
+                            "jid",
+                            OutputSchema.TEXT,
+                            created -> created.listed().invitation().account())
+                    .optional(
+                            "Groups",
+                            "groups",
+                            OutputSchema.column(OutputSchema.TEXT),
+                            created -> created.listed().groups().isEmpty()
+                                    ? null
+                                    : created.listed().groups())
+                    .with(
+                            "Valid until",
+                            "expires",
+                            OutputSchema.TEXT,
+                            created -> created.listed().invitation().expires())
+                    .with(
+                            "ID",
+                            "id",
+                            OutputSchema.TEXT,
+                            created -> created.listed().stored().id())
+                    .optional("qr", OutputSchema.TEXT, Created::qr));
 
     private static final OutputFields<Created> CREATED = LABELLED.withText(
             created -> LABELLED.text(created) + (created.qr() == null ? "" : QrCodeText.blocks(created.qr())));
 
-    private static final OutputFields<Boolean> POLICY = OutputFields.<Boolean>of()
-            .with("Who may invite new users", "policy", OutputSchema.TEXT, users -> users ? "users" : "admins");
+    private static final OutputFields<Boolean> POLICY = OutputFields.of(fields ->
+            fields.with("Who may invite new users", "policy", OutputSchema.TEXT, users -> users ? "users" : "admins"));
 
     private final NodeContext node;
     private final Cluster cluster;

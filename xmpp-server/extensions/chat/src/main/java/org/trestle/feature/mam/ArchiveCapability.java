@@ -11,6 +11,7 @@ public final class ArchiveCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .featureBefore(CsiFeature.class, AccountArchiveFeature::new)
             .commands(
+                    "xmpp archive",
                     ArchiveEnableDisableCommands::definitions,
                     node -> new ArchiveEnableDisableCommands(node.cluster(), node.settings()))
             .settings(ArchiveEnableDisableCommands::settings)

@@ -18,9 +18,9 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 public final class ArchiveEnableDisableCommands {
     private record Status(boolean enabled, boolean active) {}
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with("Enabled", "enabled", OutputSchema.FLAG, Status::enabled)
-            .with("Active", "active", OutputSchema.FLAG, Status::active);
+    private static final OutputFields<Status> STATUS =
+            OutputFields.of(fields -> fields.with("Enabled", "enabled", OutputSchema.FLAG, Status::enabled)
+                    .with("Active", "active", OutputSchema.FLAG, Status::active));
 
     private final Cluster cluster;
     private final ClusterWideSettingsStore settings;

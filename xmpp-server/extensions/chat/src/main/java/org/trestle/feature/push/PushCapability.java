@@ -14,7 +14,7 @@ import org.trestle.protocol.jid.BareJid;
 public final class PushCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(PushFeature::new)
-            .commands(PushCommands::definitions, node -> new PushCommands(node.cluster()))
+            .commands("xmpp push", PushCommands::definitions, node -> new PushCommands(node.cluster()))
             .settings(PushCommands::settings)
             .table(PushRegistrationStore.TABLE, DURABLE_STATE)
             .secret(StoredSecret.of(

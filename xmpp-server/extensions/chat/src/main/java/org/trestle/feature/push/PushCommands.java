@@ -15,8 +15,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp push} commands, which decide what push notifications (XEP-0357) reveal. */
 final class PushCommands {
-    private static final OutputFields<Boolean> CONTENT = OutputFields.<Boolean>of()
-            .with("Sender and text in notifications", "content", OutputSchema.FLAG, included -> included);
+    private static final OutputFields<Boolean> CONTENT = OutputFields.of(fields ->
+            fields.with("Sender and text in notifications", "content", OutputSchema.FLAG, included -> included));
 
     private final Cluster cluster;
 

@@ -8,7 +8,10 @@ import org.trestle.admin.capability.NodeContext;
 public final class RegistrationCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(RegisterFeature::new)
-            .commands(RegistrationCommands::definitions, node -> new RegistrationCommands(node.cluster()))
+            .commands(
+                    "xmpp registration",
+                    RegistrationCommands::definitions,
+                    node -> new RegistrationCommands(node.cluster()))
             .settings(RegistrationCommands::settings)
             .metric("xmpp.registration.refused", "In-band registrations refused by the rate limit.")
             .limits(() -> List.of(RegisterFeature.REGISTRATIONS))

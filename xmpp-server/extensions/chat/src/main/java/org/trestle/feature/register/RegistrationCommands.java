@@ -15,7 +15,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The {@code xmpp registration} commands, which enable in-band registration (XEP-0077). */
 final class RegistrationCommands {
     private static final OutputFields<Boolean> REGISTRATION =
-            OutputFields.<Boolean>of().with("Registration", "registration", OutputSchema.FLAG, open -> open);
+            OutputFields.of(fields -> fields.with("Registration", "registration", OutputSchema.FLAG, open -> open));
 
     private final Cluster cluster;
 

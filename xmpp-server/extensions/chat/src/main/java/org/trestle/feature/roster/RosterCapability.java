@@ -11,6 +11,7 @@ public final class RosterCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .featureBefore(CarbonsFeature.class, RosterFeature::new)
             .commands(
+                    "xmpp user import-contacts",
                     RosterImportCommands::definitions,
                     node -> new RosterImportCommands(node.cluster(), node.accounts(), node::primaryDomain))
             .helpAfter("xmpp user end-access")

@@ -43,13 +43,13 @@ public final class RosterImportCommands {
     /** The maximum number of errors in JSON output. */
     private static final int MAX_ERRORS_KEPT = 1_000;
 
-    private static final OutputFields<ImportResult> CONTACTS = OutputFields.<ImportResult>of()
-            .with("success", OutputSchema.FLAG, ImportResult::success)
-            .with("rosters", OutputSchema.NUMBER, ImportResult::rosters)
-            .with("unchanged", OutputSchema.NUMBER, ImportResult::failed)
-            .with("errors", OutputSchema.list(OutputSchema.TEXT), ImportResult::errors)
-            .withText(ImportResult::text)
-            .exit(contacts -> contacts.success() ? 0 : 1);
+    private static final OutputFields<ImportResult> CONTACTS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, ImportResult::success)
+                    .with("rosters", OutputSchema.NUMBER, ImportResult::rosters)
+                    .with("unchanged", OutputSchema.NUMBER, ImportResult::failed)
+                    .with("errors", OutputSchema.list(OutputSchema.TEXT), ImportResult::errors)
+                    .withText(ImportResult::text)
+                    .exit(contacts -> contacts.success() ? 0 : 1));
 
     private final Cluster cluster;
     private final Accounts accounts;

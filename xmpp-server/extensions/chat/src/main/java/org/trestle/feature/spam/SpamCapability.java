@@ -10,7 +10,7 @@ import org.trestle.feature.blocking.BlockingFeature;
 public final class SpamCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .featureAfter(BlockingFeature.class, SpamReportFeature::new)
-            .commands(SpamCommands::definitions, node -> new SpamCommands(node.cluster(), node.accounts()))
+            .commands("xmpp spam", SpamCommands::definitions, node -> new SpamCommands(node.cluster(), node.accounts()))
             .settings(SpamCommands::settings)
             .table(SpamReportStore.TABLE, DURABLE_STATE)
             .table(CorrespondentStore.TABLE, DURABLE_STATE)

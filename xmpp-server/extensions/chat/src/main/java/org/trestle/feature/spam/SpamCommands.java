@@ -39,8 +39,8 @@ public final class SpamCommands {
 
     private record Page(List<Entry> entries, int offset, int total) {}
 
-    private static final OutputFields<Entry> SUMMARY = OutputFields.<Entry>of()
-            .with("ID", "id", OutputSchema.TEXT, entry -> entry.report().id())
+    private static final OutputFields<Entry> SUMMARY = OutputFields.of(fields -> fields.with(
+                    "ID", "id", OutputSchema.TEXT, entry -> entry.report().id())
             .with("Time", "time", OutputSchema.TEXT, entry -> entry.report().time())
             .with(
                     "Reported",
@@ -54,7 +54,7 @@ public final class SpamCommands {
                     entry -> entry.report().reporter())
             .with("Reason", "reason", OutputSchema.TEXT, entry -> entry.report().reason())
             .with("Reports about it", "reporters", OutputSchema.NUMBER, Entry::reporters)
-            .with("Local account", "account", OutputSchema.FLAG, Entry::account);
+            .with("Local account", "account", OutputSchema.FLAG, Entry::account));
 
     private static final OutputFields<Entry> DETAILS = SUMMARY.with(
                     "comment", OutputSchema.TEXT, entry -> entry.report().comment())
@@ -63,15 +63,15 @@ public final class SpamCommands {
                     + quoted("Comment", entry.report().comment())
                     + quoted("Message", entry.report().message()));
 
-    private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
-            .with("reports", OutputSchema.list(SUMMARY), Page::entries)
-            .with("offset", OutputSchema.NUMBER, Page::offset)
-            .with("total", OutputSchema.NUMBER, Page::total)
-            .withText(SpamCommands::text);
+    private static final OutputFields<Page> PAGE =
+            OutputFields.of(fields -> fields.with("reports", OutputSchema.list(SUMMARY), Page::entries)
+                    .with("offset", OutputSchema.NUMBER, Page::offset)
+                    .with("total", OutputSchema.NUMBER, Page::total)
+                    .withText(SpamCommands::text));
 
-    private static final OutputFields<StrangerPolicy> POLICY = OutputFields.<StrangerPolicy>of()
-            .with("allowed", OutputSchema.TEXT, StrangerPolicy::word)
-            .withText(policy -> policy.word() + ": " + policy.effect() + "\n");
+    private static final OutputFields<StrangerPolicy> POLICY =
+            OutputFields.of(fields -> fields.with("allowed", OutputSchema.TEXT, StrangerPolicy::word)
+                    .withText(policy -> policy.word() + ": " + policy.effect() + "\n"));
 
     private final Cluster cluster;
     private final Accounts accounts;

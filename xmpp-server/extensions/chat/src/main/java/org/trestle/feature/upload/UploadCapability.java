@@ -28,9 +28,11 @@ public final class UploadCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature((earlier, parts) -> new UploadFeature(parts))
             .commands(
+                    "xmpp upload",
                     UploadCommands::definitions,
                     (node, parts) -> new UploadCommands(parts.uploads(), parts.diagnostics()))
-            .commands(BucketCommands::definitions, (node, parts) -> new BucketCommands(parts.uploads()))
+            .commands(
+                    "xmpp upload s3", BucketCommands::definitions, (node, parts) -> new BucketCommands(parts.uploads()))
             .install(UploadCapability::install)
             .settings(UploadSections::all)
             .table("upload-policy", CONFIGURATION)

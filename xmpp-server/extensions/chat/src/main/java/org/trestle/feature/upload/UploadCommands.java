@@ -79,8 +79,8 @@ public final class UploadCommands implements Subsystem {
         }
     }
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with("state", OutputSchema.TEXT, Status::state)
+    private static final OutputFields<Status> STATUS = OutputFields.of(fields -> fields.with(
+                    "state", OutputSchema.TEXT, Status::state)
             .with("url", OutputSchema.TEXT, Status::url)
             .with("maxFileBytes", OutputSchema.NUMBER, status -> status.policy().fileBytes())
             .with(
@@ -121,19 +121,19 @@ public final class UploadCommands implements Subsystem {
                     + "Files   : " + status.onDisks() + " on the nodes' disks, " + status.inS3() + " in S3"
                     + (status.underReplicated() == 0 ? "" : ", " + status.underReplicated() + " with too few copies")
                     + "\n"
-                    + "S3      : " + status.describeBucket() + "\n");
+                    + "S3      : " + status.describeBucket() + "\n"));
 
     private record Listed(UploadRecord upload, String url, Instant expires, boolean isKept) {}
 
     private static final OutputFields<List<Listed>> FILES = OutputFields.lines(
             "files",
-            OutputFields.<Listed>of()
-                    .with("id", OutputSchema.TEXT, file -> file.upload().id())
+            OutputFields.<Listed>of(fields -> fields.with(
+                            "id", OutputSchema.TEXT, file -> file.upload().id())
                     .with("account", OutputSchema.TEXT, file -> file.upload().account())
                     .with("name", OutputSchema.TEXT, file -> file.upload().name())
                     .with("bytes", OutputSchema.NUMBER, file -> file.upload().size())
                     .with("expires", OutputSchema.TEXT, Listed::expires)
-                    .with("url", OutputSchema.TEXT, Listed::url),
+                    .with("url", OutputSchema.TEXT, Listed::url)),
             file -> file.upload().account() + "  "
                     + ByteSizeFormat.format(file.upload().size()) + (file.isKept() ? "" : "  until " + file.expires())
                     + "  " + file.url(),

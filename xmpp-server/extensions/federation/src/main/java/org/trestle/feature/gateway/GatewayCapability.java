@@ -11,10 +11,12 @@ public final class GatewayCapability {
     public static final Capability<NodeContext> DECLARATION = Capability.builder()
             .feature(PrivilegeFeature::new)
             .commands(
+                    "xmpp component",
                     GatewayCommands::definitions,
                     node -> new GatewayCommands(
                             node.cluster(), node.callBridges().gateways(), node.settings(), node.random()))
             .commands(
+                    "xmpp component",
                     () -> SecretRotationCommands.definitions(SecretRotationCommands.Kind.GATEWAY),
                     node -> new SecretRotationCommands(SecretRotationCommands.Kind.GATEWAY, node))
             .settings(GatewayCommands::settings)

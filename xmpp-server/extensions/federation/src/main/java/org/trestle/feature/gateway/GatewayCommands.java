@@ -57,8 +57,7 @@ final class GatewayCommands {
         }
     }
 
-    private static final OutputFields<View> FIELDS = OutputFields.<View>of()
-            .with(
+    private static final OutputFields<View> FIELDS = OutputFields.of(fields -> fields.with(
                     "Component",
                     "component",
                     OutputSchema.TEXT,
@@ -98,7 +97,7 @@ final class GatewayCommands {
                     "Connected to",
                     "connectedTo",
                     OutputSchema.list(OutputSchema.TEXT),
-                    view -> view.nodes().isEmpty() ? null : view.nodes());
+                    view -> view.nodes().isEmpty() ? null : view.nodes()));
     private static final OutputFields<List<View>> LIST =
             OutputFields.blocks("components", FIELDS, "no components; add one with \"xmpp component add <name>\"");
 

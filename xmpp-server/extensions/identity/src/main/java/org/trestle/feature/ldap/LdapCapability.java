@@ -18,6 +18,7 @@ import org.trestle.feature.pubsub.AccountPepDataAccess;
 public final class LdapCapability {
     public static final Capability<LdapService> DECLARATION = Capability.builder(LdapService.class)
             .commands(
+                    "xmpp ldap",
                     LdapCommands::definitions,
                     (node, ldap) -> new LdapCommands(node.cluster(), ldap, node.settings()::domainNames))
             .install(LdapCapability::install)

@@ -12,17 +12,17 @@ import org.trestle.runtime.console.OutputSchema;
 record LdapLoginReport(List<StepResult> steps, boolean succeeded) {
     record StepResult(LdapLoginStep step, boolean passed, String details) {}
 
-    private static final OutputFields<StepResult> STEP = OutputFields.<StepResult>of()
-            .with("step", OutputSchema.TEXT, result -> result.step().label())
+    private static final OutputFields<StepResult> STEP = OutputFields.of(fields -> fields.with(
+                    "step", OutputSchema.TEXT, result -> result.step().label())
             .with("passed", OutputSchema.FLAG, StepResult::passed)
-            .with("details", OutputSchema.TEXT, StepResult::details);
+            .with("details", OutputSchema.TEXT, StepResult::details));
 
-    static final OutputFields<LdapLoginReport> FIELDS = OutputFields.<LdapLoginReport>of()
-            .with("success", OutputSchema.FLAG, LdapLoginReport::succeeded)
-            .optional("failedStep", OutputSchema.TEXT, LdapLoginReport::failedStep)
-            .with("steps", OutputSchema.list(STEP), LdapLoginReport::steps)
-            .withText(LdapLoginReport::text)
-            .exit(report -> report.succeeded() ? 0 : 1);
+    static final OutputFields<LdapLoginReport> FIELDS =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, LdapLoginReport::succeeded)
+                    .optional("failedStep", OutputSchema.TEXT, LdapLoginReport::failedStep)
+                    .with("steps", OutputSchema.list(STEP), LdapLoginReport::steps)
+                    .withText(LdapLoginReport::text)
+                    .exit(report -> report.succeeded() ? 0 : 1));
 
     /** Returns the first failed step on the last server that was reached, or null if the login has succeeded. */
     private @Nullable String failedStep() {

@@ -26,8 +26,7 @@ record LdapStatus(
         List<String> shadowed,
         List<String> warnings,
         List<String> problems) {
-    static final OutputFields<LdapStatus> FIELDS = OutputFields.<LdapStatus>of()
-            .with(
+    static final OutputFields<LdapStatus> FIELDS = OutputFields.of(fields -> fields.with(
                     "Domain",
                     "domain",
                     OutputSchema.TEXT,
@@ -45,7 +44,7 @@ record LdapStatus(
                     "warnings",
                     OutputSchema.column(OutputSchema.TEXT),
                     status -> status.warnings().isEmpty() ? null : status.warnings())
-            .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), LdapStatus::problems);
+            .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), LdapStatus::problems));
 
     /** Reads the directory and tries each of its servers. Changes nothing. */
     static LdapStatus check(LdapService service, LdapSettings settings) throws ConsoleException {

@@ -32,8 +32,7 @@ final class LinkedAccountCommands {
             boolean hasToken,
             List<String> passwords) {}
 
-    private static final OutputFields<Details> DETAILS = OutputFields.<Details>of()
-            .with(
+    private static final OutputFields<Details> DETAILS = OutputFields.of(fields -> fields.with(
                     "Issuer",
                     "issuer",
                     OutputSchema.TEXT,
@@ -47,7 +46,7 @@ final class LinkedAccountCommands {
             .with("Suspended", "suspended", OutputSchema.FLAG, Details::suspended)
             .optional("Confirmed", "confirmed", OutputSchema.TEXT, Details::confirmed)
             .with("Refresh token", "refreshToken", OutputSchema.FLAG, Details::hasToken)
-            .with("Device passwords", "devicePasswords", OutputSchema.column(OutputSchema.TEXT), Details::passwords);
+            .with("Device passwords", "devicePasswords", OutputSchema.column(OutputSchema.TEXT), Details::passwords));
 
     private final Cluster cluster;
     private final ReplicatedAccountStore accounts;

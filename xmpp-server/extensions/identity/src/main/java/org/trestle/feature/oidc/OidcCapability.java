@@ -22,8 +22,9 @@ import org.trestle.xmpp.stream.LoginListener;
 /** Registers single sign-on through OpenID Connect with the node. */
 public final class OidcCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(OidcCommands::definitions, OidcCapability::providerCommands)
+            .commands("xmpp oidc", OidcCommands::definitions, OidcCapability::providerCommands)
             .commands(
+                    "xmpp oidc",
                     LinkedAccountCommands::definitions,
                     (node, parts) -> new LinkedAccountCommands(
                             node.cluster(), parts.accounts, parts.grants, parts.providers, parts.confirmer))

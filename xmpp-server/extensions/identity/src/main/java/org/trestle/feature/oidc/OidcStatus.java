@@ -33,8 +33,8 @@ record OidcStatus(
      */
     record AccountCounts(int linked, int suspended, int withoutToken, int held) {}
 
-    static final OutputFields<OidcStatus> FIELDS = OutputFields.<OidcStatus>of()
-            .with("Configured", "configured", OutputSchema.FLAG, status -> status.settings() != null)
+    static final OutputFields<OidcStatus> FIELDS = OutputFields.of(fields -> fields.with(
+                    "Configured", "configured", OutputSchema.FLAG, status -> status.settings() != null)
             .with("Settings", "settings", OutputSchema.column(OutputSchema.TEXT), OidcStatus::visibleSettings)
             .with("Redirect URIs", "redirectUris", OutputSchema.column(OutputSchema.TEXT), OidcStatus::redirectUris)
             .with(
@@ -52,7 +52,7 @@ record OidcStatus(
                     "suspended",
                     OutputSchema.NUMBER,
                     status -> status.counts().suspended())
-            .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), OidcStatus::problems);
+            .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), OidcStatus::problems));
 
     private List<String> visibleSettings() {
         return settings == null ? List.of() : settings.visible();

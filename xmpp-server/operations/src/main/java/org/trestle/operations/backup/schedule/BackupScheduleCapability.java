@@ -14,6 +14,7 @@ import org.trestle.operations.backup.BackupCreator;
 public final class BackupScheduleCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "backup schedule",
                     BackupScheduleCommands::definitions,
                     (node, parts) -> new BackupScheduleCommands(parts.scheduler(), parts.queries()))
             .install(BackupScheduleCapability::install)

@@ -88,8 +88,8 @@ public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Sou
         }
     }
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with("Scheduled", "scheduled", OutputSchema.FLAG, status -> status.schedule() != null)
+    private static final OutputFields<Status> STATUS = OutputFields.of(fields -> fields.with(
+                    "Scheduled", "scheduled", OutputSchema.FLAG, status -> status.schedule() != null)
             .optional(
                     "Destination",
                     "destination",
@@ -134,7 +134,7 @@ public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Sou
                     "warning",
                     OutputSchema.TEXT,
                     status -> status.finding() == null ? null : status.finding().warning())
-            .optional("Next", "next", OutputSchema.TEXT, status -> status.text(state -> time(state.due())));
+            .optional("Next", "next", OutputSchema.TEXT, status -> status.text(state -> time(state.due()))));
 
     private record Scheduled(Confirmation done, List<String> warnings) {
         private String text() {
@@ -145,14 +145,14 @@ public final class BackupScheduleCommands implements Subsystem, AlarmTracker.Sou
         }
     }
 
-    private static final OutputFields<Scheduled> SCHEDULED = OutputFields.<Scheduled>of()
-            .with("success", OutputSchema.FLAG, scheduled -> true)
-            .with(
-                    "messages",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    scheduled -> Stream.concat(scheduled.done().lines().stream(), scheduled.warnings().stream())
-                            .toList())
-            .withText(Scheduled::text);
+    private static final OutputFields<Scheduled> SCHEDULED =
+            OutputFields.of(fields -> fields.with("success", OutputSchema.FLAG, scheduled -> true)
+                    .with(
+                            "messages",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            scheduled -> Stream.concat(scheduled.done().lines().stream(), scheduled.warnings().stream())
+                                    .toList())
+                    .withText(Scheduled::text));
 
     private final BackupScheduler scheduler;
     private final Cluster cluster;

@@ -10,15 +10,15 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code pki acme} commands. */
 public final class AcmeCommands {
-    private static final OutputFields<AcmeStatus> STATUS = OutputFields.<AcmeStatus>of()
-            .with("Enabled", "enabled", OutputSchema.FLAG, AcmeStatus::enabled)
-            .with("Directory", "directory", OutputSchema.TEXT, AcmeStatus::directory)
-            .with("Names to order", "wanted", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::wanted)
-            .with("Certified names", "names", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::names)
-            .optional("Expires", "expires", OutputSchema.TEXT, AcmeStatus::expires)
-            .optional("Renewal", "renewal", OutputSchema.TEXT, AcmeStatus::renewal)
-            .with("Suggested by the CA", "renewalSuggested", OutputSchema.FLAG, AcmeStatus::suggested)
-            .optional("Problem", "problem", OutputSchema.TEXT, AcmeStatus::problem);
+    private static final OutputFields<AcmeStatus> STATUS =
+            OutputFields.of(fields -> fields.with("Enabled", "enabled", OutputSchema.FLAG, AcmeStatus::enabled)
+                    .with("Directory", "directory", OutputSchema.TEXT, AcmeStatus::directory)
+                    .with("Names to order", "wanted", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::wanted)
+                    .with("Certified names", "names", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::names)
+                    .optional("Expires", "expires", OutputSchema.TEXT, AcmeStatus::expires)
+                    .optional("Renewal", "renewal", OutputSchema.TEXT, AcmeStatus::renewal)
+                    .with("Suggested by the CA", "renewalSuggested", OutputSchema.FLAG, AcmeStatus::suggested)
+                    .optional("Problem", "problem", OutputSchema.TEXT, AcmeStatus::problem));
 
     private final AcmeAdminOperations acme;
 

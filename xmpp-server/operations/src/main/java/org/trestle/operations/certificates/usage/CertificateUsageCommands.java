@@ -51,17 +51,16 @@ public final class CertificateUsageCommands {
 
     private record UsageReport(List<UsedCertificate> certificates, List<String> unresponsive) {}
 
-    private static final OutputFields<NodeUse> USE = OutputFields.<NodeUse>of()
-            .with("node", OutputSchema.TEXT, NodeUse::node)
+    private static final OutputFields<NodeUse> USE = OutputFields.of(fields -> fields.with(
+                    "node", OutputSchema.TEXT, NodeUse::node)
             .with("service", OutputSchema.TEXT, each -> each.use().service())
             .optional(
                     "domain",
                     OutputSchema.TEXT,
                     each -> each.use().domain().isEmpty() ? null : each.use().domain())
-            .with("file", OutputSchema.TEXT, each -> each.use().file());
+            .with("file", OutputSchema.TEXT, each -> each.use().file()));
 
-    private static final OutputFields<UsedCertificate> CERTIFICATE = OutputFields.<UsedCertificate>of()
-            .with(
+    private static final OutputFields<UsedCertificate> CERTIFICATE = OutputFields.of(fields -> fields.with(
                     "Subject",
                     "subject",
                     OutputSchema.TEXT,
@@ -88,13 +87,13 @@ public final class CertificateUsageCommands {
                     "Problem",
                     "problems",
                     OutputSchema.column(OutputSchema.TEXT),
-                    each -> each.problems().isEmpty() ? null : each.problems());
+                    each -> each.problems().isEmpty() ? null : each.problems()));
 
-    private static final OutputFields<UsageReport> REPORT = OutputFields.<UsageReport>of()
-            .with("certificates", OutputSchema.list(CERTIFICATE), UsageReport::certificates)
-            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), UsageReport::unresponsive)
-            .withText(report -> OutputFields.blocks("certificates", CERTIFICATE, "no certificates")
-                    .text(report.certificates()));
+    private static final OutputFields<UsageReport> REPORT = OutputFields.of(
+            fields -> fields.with("certificates", OutputSchema.list(CERTIFICATE), UsageReport::certificates)
+                    .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), UsageReport::unresponsive)
+                    .withText(report -> OutputFields.blocks("certificates", CERTIFICATE, "no certificates")
+                            .text(report.certificates())));
 
     private final RpcEndpoint<RpcCodec.None, List<List<String>>> query;
 

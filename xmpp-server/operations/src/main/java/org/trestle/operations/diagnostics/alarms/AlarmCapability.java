@@ -9,6 +9,7 @@ import org.trestle.runtime.console.DiagnosticFinding.Layer;
 public final class AlarmCapability {
     public static final Capability<AlarmCollector> DECLARATION = Capability.builder(AlarmCollector.class)
             .commands(
+                    "xmpp alarms",
                     AlarmCommands::definitions,
                     (node, alarms) -> new AlarmCommands(alarms, Capability.alarmsOf(node.capabilities())))
             .metric("alarms.active", "Active alarms that this node sees, by `type`.")

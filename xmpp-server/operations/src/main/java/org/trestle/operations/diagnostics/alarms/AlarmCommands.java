@@ -22,8 +22,8 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp alarms} command. */
 public final class AlarmCommands implements Subsystem {
-    public static final OutputFields<ReportedAlarm> ALARM = OutputFields.<ReportedAlarm>of()
-            .with("id", OutputSchema.TEXT, seen -> seen.active().id())
+    public static final OutputFields<ReportedAlarm> ALARM = OutputFields.of(fields -> fields.with(
+                    "id", OutputSchema.TEXT, seen -> seen.active().id())
             .with("type", OutputSchema.TEXT, seen -> seen.active().alarm().type())
             .with("about", OutputSchema.TEXT, seen -> seen.active().alarm().about())
             .with(
@@ -36,7 +36,7 @@ public final class AlarmCommands implements Subsystem {
                     seen -> seen.active().alarm().reason())
             .with("words", OutputSchema.TEXT, ReportedAlarm::description)
             .with("cure", OutputSchema.TEXT, seen -> seen.active().alarm().remedy())
-            .optional("node", OutputSchema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node());
+            .optional("node", OutputSchema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node()));
 
     private static final OutputFields<List<ReportedAlarm>> ALARMS =
             OutputFields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");

@@ -47,17 +47,17 @@ public record DoctorReport(
             CheckOutcome outcome,
             @Nullable DiagnosticFinding because) {}
 
-    private static final OutputFields<Answer> ANSWER = OutputFields.<Answer>of()
-            .with("question", OutputSchema.TEXT, answer -> answer.function().jsonName())
+    private static final OutputFields<Answer> ANSWER = OutputFields.of(fields -> fields.with(
+                    "question", OutputSchema.TEXT, answer -> answer.function().jsonName())
             .with("works", OutputSchema.FLAG, answer -> answer.outcome() == CheckOutcome.VERIFIED)
             .with("result", OutputSchema.TEXT, answer -> answer.outcome().jsonName())
             .optional(
                     "because",
                     DiagnosticFinding.FIELDS,
-                    answer -> answer.outcome() == CheckOutcome.VERIFIED ? null : answer.because());
+                    answer -> answer.outcome() == CheckOutcome.VERIFIED ? null : answer.because()));
 
-    public static final OutputFields<DoctorReport> FIELDS = OutputFields.<DoctorReport>of()
-            .with("success", OutputSchema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
+    public static final OutputFields<DoctorReport> FIELDS = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
             .with("cause", OutputSchema.TEXT, DoctorReport::headline)
             .with("answers", OutputSchema.list(ANSWER), DoctorReport::answers)
             .with("findings", OutputSchema.list(DiagnosticFinding.FIELDS), report -> report.with(CheckOutcome.FAILED))
@@ -71,7 +71,7 @@ public record DoctorReport(
             .with("checks", OutputSchema.list(DiagnosticFinding.FIELDS), DoctorReport::checks)
             .with("advice", OutputSchema.list(ProductionAdvice.FIELDS), DoctorReport::advice)
             .withText(DoctorReport::text)
-            .exit(DoctorReport::exitCode);
+            .exit(DoctorReport::exitCode));
 
     public DoctorReport(List<DiagnosticFinding> checks, boolean strict) {
         this(checks, List.of(), strict, true);

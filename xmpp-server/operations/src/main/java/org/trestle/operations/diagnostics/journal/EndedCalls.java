@@ -23,13 +23,13 @@ public record EndedCalls(
         int callCount,
         boolean isCountExact,
         int participants) {
-    public static final OutputFields<EndedCalls> FIELDS = OutputFields.<EndedCalls>of()
-            .with("at", OutputSchema.TEXT, EndedCalls::at)
-            .with("cause", OutputSchema.TEXT, EndedCalls::cause)
-            .with("count", OutputSchema.NUMBER, EndedCalls::callCount)
-            .optional("atLeast", OutputSchema.FLAG, each -> each.isCountExact ? null : true)
-            .with("participants", OutputSchema.NUMBER, EndedCalls::participants)
-            .with("calls", OutputSchema.list(OutputSchema.TEXT), EndedCalls::calls);
+    public static final OutputFields<EndedCalls> FIELDS =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, EndedCalls::at)
+                    .with("cause", OutputSchema.TEXT, EndedCalls::cause)
+                    .with("count", OutputSchema.NUMBER, EndedCalls::callCount)
+                    .optional("atLeast", OutputSchema.FLAG, each -> each.isCountExact ? null : true)
+                    .with("participants", OutputSchema.NUMBER, EndedCalls::participants)
+                    .with("calls", OutputSchema.list(OutputSchema.TEXT), EndedCalls::calls));
 
     static final int MAX_NAMES = 10;
 

@@ -18,19 +18,19 @@ final class JournalReport {
     /** The events of an incident list the others. */
     private static final int MAX_ENDS_IN_EFFECT = 5;
 
-    private static final OutputFields<Event> EVENT = OutputFields.<Event>of()
-            .with("at", OutputSchema.TEXT, Event::at)
-            .with("what", OutputSchema.TEXT, Event::type)
-            .with("about", OutputSchema.TEXT, Event::about)
-            .optional("why", OutputSchema.TEXT, event -> word(event.reason()))
-            .optional("from", OutputSchema.TEXT, Event::from)
-            .optional("to", OutputSchema.TEXT, Event::to)
-            .optional("awayMillis", OutputSchema.NUMBER, event -> millis(event.outage()))
-            .optional("endedCalls", EndedCalls.FIELDS, Event::ended)
-            .with("words", OutputSchema.TEXT, JournalReport::describe);
+    private static final OutputFields<Event> EVENT =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, Event::at)
+                    .with("what", OutputSchema.TEXT, Event::type)
+                    .with("about", OutputSchema.TEXT, Event::about)
+                    .optional("why", OutputSchema.TEXT, event -> word(event.reason()))
+                    .optional("from", OutputSchema.TEXT, Event::from)
+                    .optional("to", OutputSchema.TEXT, Event::to)
+                    .optional("awayMillis", OutputSchema.NUMBER, event -> millis(event.outage()))
+                    .optional("endedCalls", EndedCalls.FIELDS, Event::ended)
+                    .with("words", OutputSchema.TEXT, JournalReport::describe));
 
-    private static final OutputFields<TermSummary> TERM = OutputFields.<TermSummary>of()
-            .with("term", OutputSchema.NUMBER, summary -> summary.term().term())
+    private static final OutputFields<TermSummary> TERM = OutputFields.of(fields -> fields.with(
+                    "term", OutputSchema.NUMBER, summary -> summary.term().term())
             .with("leader", OutputSchema.TEXT, summary -> summary.term().name())
             .with("from", OutputSchema.TEXT, summary -> summary.term().at())
             .optional("to", OutputSchema.TEXT, TermSummary::to)
@@ -41,7 +41,7 @@ final class JournalReport {
                     summary ->
                             summary.reason() == null ? null : summary.reason().description())
             .optional("leaderlessMillis", OutputSchema.NUMBER, summary -> millis(summary.gap()))
-            .with("events", OutputSchema.list(EVENT), TermSummary::events);
+            .with("events", OutputSchema.list(EVENT), TermSummary::events));
 
     /**
      * The history of the cluster, as a list of Raft terms with their events.
@@ -51,25 +51,24 @@ final class JournalReport {
      */
     record History(List<TermSummary> chapters, boolean leads, List<String> silent) {}
 
-    static final OutputFields<History> HISTORY = OutputFields.<History>of()
-            .with("terms", OutputSchema.list(TERM), History::chapters)
-            .with("leads", OutputSchema.FLAG, History::leads)
-            .with("silent", OutputSchema.list(OutputSchema.TEXT), History::silent)
-            .withText(JournalReport::text);
+    static final OutputFields<History> HISTORY =
+            OutputFields.of(fields -> fields.with("terms", OutputSchema.list(TERM), History::chapters)
+                    .with("leads", OutputSchema.FLAG, History::leads)
+                    .with("silent", OutputSchema.list(OutputSchema.TEXT), History::silent)
+                    .withText(JournalReport::text));
 
     private static final OutputFields<LeaderElectionJournalEntry> ELECTION =
-            OutputFields.<LeaderElectionJournalEntry>of()
-                    .with("at", OutputSchema.TEXT, LeaderElectionJournalEntry::at)
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, LeaderElectionJournalEntry::at)
                     .with("term", OutputSchema.NUMBER, LeaderElectionJournalEntry::term)
                     .with("leader", OutputSchema.TEXT, LeaderElectionJournalEntry::name)
                     .optional("before", OutputSchema.TEXT, LeaderElectionJournalEntry::before)
-                    .optional("silentMillis", OutputSchema.NUMBER, term -> millis(silence(term)));
+                    .optional("silentMillis", OutputSchema.NUMBER, term -> millis(silence(term))));
 
     static final OutputFields<List<LeaderElectionJournalEntry>> ELECTIONS =
             OutputFields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
 
-    private static final OutputFields<Incident> INCIDENT = OutputFields.<Incident>of()
-            .with("from", OutputSchema.TEXT, Incident::from)
+    private static final OutputFields<Incident> INCIDENT = OutputFields.of(fields -> fields.with(
+                    "from", OutputSchema.TEXT, Incident::from)
             .optional("durationMillis", OutputSchema.NUMBER, incident -> millis(incident.duration()))
             .with("ongoing", OutputSchema.FLAG, Incident::ongoing)
             .with("cause", EVENT, Incident::cause)
@@ -83,15 +82,15 @@ final class JournalReport {
                     OutputSchema.NUMBER,
                     incident -> incident.leaderless().toMillis())
             .with("nodes", OutputSchema.list(OutputSchema.TEXT), Incident::nodes)
-            .with("events", OutputSchema.list(EVENT), Incident::events);
+            .with("events", OutputSchema.list(EVENT), Incident::events));
 
     /** The incidents, the latest first, and the nodes that did not respond. */
     record Incidents(List<Incident> incidents, List<String> silent) {}
 
-    static final OutputFields<Incidents> INCIDENTS = OutputFields.<Incidents>of()
-            .with("incidents", OutputSchema.list(INCIDENT), Incidents::incidents)
-            .with("silent", OutputSchema.list(OutputSchema.TEXT), Incidents::silent)
-            .withText(JournalReport::formatIncidents);
+    static final OutputFields<Incidents> INCIDENTS =
+            OutputFields.of(fields -> fields.with("incidents", OutputSchema.list(INCIDENT), Incidents::incidents)
+                    .with("silent", OutputSchema.list(OutputSchema.TEXT), Incidents::silent)
+                    .withText(JournalReport::formatIncidents));
 
     private JournalReport() {}
 

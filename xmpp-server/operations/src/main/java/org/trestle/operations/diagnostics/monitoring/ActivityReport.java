@@ -21,24 +21,24 @@ import org.trestle.runtime.console.OutputSchema;
 
 /** Formats load, activity and log lines as text and JSON. */
 final class ActivityReport {
-    private static final OutputFields<NodeLoad> NODE = OutputFields.<NodeLoad>of()
-            .with("node", OutputSchema.TEXT, NodeLoad::node)
-            .with("answers", OutputSchema.FLAG, NodeLoad::answers)
-            .optional("at", OutputSchema.TEXT, of(LoadSnapshot::at))
-            .optional("people", OutputSchema.NUMBER, of(LoadSnapshot::sessions))
-            .optional("guests", OutputSchema.NUMBER, of(LoadSnapshot::guests))
-            .optional("relaysUdp", OutputSchema.NUMBER, of(LoadSnapshot::udp))
-            .optional("relaysTcp", OutputSchema.NUMBER, of(LoadSnapshot::tcp))
-            .optional("relaysTls", OutputSchema.NUMBER, of(LoadSnapshot::tls))
-            .optional("bytesRelayed", OutputSchema.NUMBER, of(LoadSnapshot::bytes))
-            .optional("refused", OutputSchema.map(OutputSchema.NUMBER), of(LoadSnapshot::refused))
-            .optional("delayMicros", OutputSchema.NUMBER, ActivityReport::micros);
+    private static final OutputFields<NodeLoad> NODE =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, NodeLoad::node)
+                    .with("answers", OutputSchema.FLAG, NodeLoad::answers)
+                    .optional("at", OutputSchema.TEXT, of(LoadSnapshot::at))
+                    .optional("people", OutputSchema.NUMBER, of(LoadSnapshot::sessions))
+                    .optional("guests", OutputSchema.NUMBER, of(LoadSnapshot::guests))
+                    .optional("relaysUdp", OutputSchema.NUMBER, of(LoadSnapshot::udp))
+                    .optional("relaysTcp", OutputSchema.NUMBER, of(LoadSnapshot::tcp))
+                    .optional("relaysTls", OutputSchema.NUMBER, of(LoadSnapshot::tls))
+                    .optional("bytesRelayed", OutputSchema.NUMBER, of(LoadSnapshot::bytes))
+                    .optional("refused", OutputSchema.map(OutputSchema.NUMBER), of(LoadSnapshot::refused))
+                    .optional("delayMicros", OutputSchema.NUMBER, ActivityReport::micros));
 
-    private static final OutputFields<Location> PLACE = OutputFields.<Location>of()
-            .with("callbridge", OutputSchema.TEXT, Location::callBridge)
-            .with("jid", OutputSchema.TEXT, Location::jid)
-            .with("nodes", OutputSchema.list(OutputSchema.TEXT), Location::nodes)
-            .optional("pool", OutputSchema.FLAG, place -> place.isPool() ? true : null);
+    private static final OutputFields<Location> PLACE =
+            OutputFields.of(fields -> fields.with("callbridge", OutputSchema.TEXT, Location::callBridge)
+                    .with("jid", OutputSchema.TEXT, Location::jid)
+                    .with("nodes", OutputSchema.list(OutputSchema.TEXT), Location::nodes)
+                    .optional("pool", OutputSchema.FLAG, place -> place.isPool() ? true : null));
 
     /**
      * The load of all nodes, and the locations of the call bridges.
@@ -47,15 +47,17 @@ final class ActivityReport {
      */
     record Loads(List<NodeLoad> nodes, List<Location> locations, int users) {}
 
-    static final OutputFields<Loads> LOAD = OutputFields.<Loads>of()
-            .with("nodes", OutputSchema.list(NODE), Loads::nodes)
+    static final OutputFields<Loads> LOAD = OutputFields.of(fields -> fields.with(
+                    "nodes", OutputSchema.list(NODE), Loads::nodes)
             .with("callbridges", OutputSchema.list(PLACE), Loads::locations)
             .with("users", OutputSchema.NUMBER, Loads::users)
             .withText(loads -> loads.nodes().stream().map(ActivityReport::line).collect(Collectors.joining())
-                    + loads.locations().stream().map(ActivityReport::line).collect(Collectors.joining()));
+                    + loads.locations().stream().map(ActivityReport::line).collect(Collectors.joining())));
 
-    static final OutputFields<ActivityRange> RATES = OutputFields.<ActivityRange>of()
-            .with("secondsEach", OutputSchema.NUMBER, range -> range.interval().toSeconds())
+    static final OutputFields<ActivityRange> RATES = OutputFields.of(fields -> fields.with(
+                    "secondsEach",
+                    OutputSchema.NUMBER,
+                    range -> range.interval().toSeconds())
             .optional(
                     "since",
                     OutputSchema.TEXT,
@@ -67,14 +69,14 @@ final class ActivityReport {
             .with("logins", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::logins))
             .with("bytesRelayed", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::bytes))
             .with("refusals", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::refusals))
-            .withText(ActivityReport::sums);
+            .withText(ActivityReport::sums));
 
-    private static final OutputFields<RecentLogLine> LINE = OutputFields.<RecentLogLine>of()
-            .with("at", OutputSchema.TEXT, RecentLogLine::at)
-            .with("node", OutputSchema.TEXT, RecentLogLine::node)
-            .with("level", OutputSchema.TEXT, RecentLogLine::level)
-            .with("source", OutputSchema.TEXT, RecentLogLine::source)
-            .with("message", OutputSchema.TEXT, RecentLogLine::message);
+    private static final OutputFields<RecentLogLine> LINE =
+            OutputFields.of(fields -> fields.with("at", OutputSchema.TEXT, RecentLogLine::at)
+                    .with("node", OutputSchema.TEXT, RecentLogLine::node)
+                    .with("level", OutputSchema.TEXT, RecentLogLine::level)
+                    .with("source", OutputSchema.TEXT, RecentLogLine::source)
+                    .with("message", OutputSchema.TEXT, RecentLogLine::message));
 
     /**
      * @param user null for the ordinary log
@@ -111,15 +113,15 @@ final class ActivityReport {
         }
     }
 
-    static final OutputFields<Log> LOG = OutputFields.<Log>of()
-            .with("lines", OutputSchema.list(LINE), Log::lines)
-            .optional("more", OutputSchema.FLAG, log -> log.hasMore ? true : null)
-            .optional("expired", OutputSchema.FLAG, log -> log.isPartlyExpired ? true : null)
-            .optional(
-                    "unresponsive",
-                    OutputSchema.list(OutputSchema.TEXT),
-                    log -> log.unresponsive.isEmpty() ? null : log.unresponsive)
-            .withText(Log::text);
+    static final OutputFields<Log> LOG =
+            OutputFields.of(fields -> fields.with("lines", OutputSchema.list(LINE), Log::lines)
+                    .optional("more", OutputSchema.FLAG, log -> log.hasMore ? true : null)
+                    .optional("expired", OutputSchema.FLAG, log -> log.isPartlyExpired ? true : null)
+                    .optional(
+                            "unresponsive",
+                            OutputSchema.list(OutputSchema.TEXT),
+                            log -> log.unresponsive.isEmpty() ? null : log.unresponsive)
+                    .withText(Log::text));
 
     private ActivityReport() {}
 

@@ -12,12 +12,18 @@ import org.trestle.operations.sessions.UserLog;
 /** Declares the commands that show what the nodes do: their sessions, their load and the journal of the cluster. */
 public final class MonitoringCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(SessionCommands::definitions, (node, parts) -> new SessionCommands(parts.sessions()))
             .commands(
+                    "xmpp sessions, xmpp refusals",
+                    SessionCommands::definitions,
+                    (node, parts) -> new SessionCommands(parts.sessions()))
+            .commands(
+                    "xmpp load, xmpp rates, xmpp log",
                     ActivityCommands::definitions,
                     (node, parts) -> new ActivityCommands(parts.activity(), parts.userLog(), parts.journal(), node))
             .commands(
-                    JournalCommands::definitions, (node, parts) -> new JournalCommands(parts.journal(), parts.lease()))
+                    "xmpp cluster",
+                    JournalCommands::definitions,
+                    (node, parts) -> new JournalCommands(parts.journal(), parts.lease()))
             .limits(() -> List.of(UserLog.USER_EVENTS))
             .build();
 

@@ -6,6 +6,7 @@ import org.trestle.admin.capability.Capability;
 public final class ProbeCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "probe callbridge",
                     ProbeCommands::definitions,
                     (node, parts) -> new ProbeCommands(node.callBridges(), parts.bridges(), parts.ports()))
             .build();

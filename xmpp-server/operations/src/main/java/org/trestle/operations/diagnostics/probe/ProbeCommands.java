@@ -46,22 +46,22 @@ public final class ProbeCommands implements Subsystem {
         }
     }
 
-    private static final OutputFields<ProbeStep> STEP = OutputFields.<ProbeStep>of()
-            .with("step", OutputSchema.TEXT, ProbeStep::name)
-            .with("success", OutputSchema.FLAG, ProbeStep::success)
-            .with("words", OutputSchema.TEXT, ProbeStep::description);
+    private static final OutputFields<ProbeStep> STEP =
+            OutputFields.of(fields -> fields.with("step", OutputSchema.TEXT, ProbeStep::name)
+                    .with("success", OutputSchema.FLAG, ProbeStep::success)
+                    .with("words", OutputSchema.TEXT, ProbeStep::description));
 
-    private static final OutputFields<NodeResult> NODE_RESULT = OutputFields.<NodeResult>of()
-            .with("node", OutputSchema.TEXT, NodeResult::node)
-            .with("steps", OutputSchema.list(STEP), NodeResult::steps);
+    private static final OutputFields<NodeResult> NODE_RESULT =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, NodeResult::node)
+                    .with("steps", OutputSchema.list(STEP), NodeResult::steps));
 
-    private static final OutputFields<ProbeResults> RESULTS = OutputFields.<ProbeResults>of()
-            .with("success", OutputSchema.FLAG, ProbeResults::succeeded)
+    private static final OutputFields<ProbeResults> RESULTS = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, ProbeResults::succeeded)
             .with("nodes", OutputSchema.list(NODE_RESULT), ProbeResults::results)
             .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), ProbeResults::silent)
             .with("result", OutputSchema.TEXT, results -> results.outcome().jsonName())
             .withText(ProbeCommands::text)
-            .exit(results -> results.succeeded() ? 0 : 1);
+            .exit(results -> results.succeeded() ? 0 : 1));
 
     public ProbeCommands(CallBridges callBridges, BridgeProbe probe, PortProbe ports) {
         this.callBridges = callBridges;

@@ -7,6 +7,7 @@ import org.trestle.feature.reachability.ReachabilityReportStore;
 public final class ReachabilityCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .commands(
+                    "probe",
                     ReachabilityCommands::definitions,
                     (node, parts) -> new ReachabilityCommands(parts.reports(), parts.probes()))
             .install((node, parts) -> node.hooks().add(parts.hostnames()))

@@ -56,15 +56,15 @@ public final class ReachabilityCommands implements Subsystem {
      */
     private static final Duration HOST_WARNING_LIFETIME = Duration.ofMinutes(10);
 
-    private static final OutputFields<ProbeTargetsAndCredentials> TICKET = OutputFields.<ProbeTargetsAndCredentials>of()
-            .with("command", OutputSchema.TEXT, ReachabilityCommands::commandLine)
-            .with("expires", OutputSchema.TEXT, ProbeTargetsAndCredentials::expires)
-            .withText(ticket -> "Run this on a machine outside the firewall before " + ticket.expires()
-                    + ". It needs Trestle's programs, but no node.\n" + commandLine(ticket) + "\n");
+    private static final OutputFields<ProbeTargetsAndCredentials> TICKET =
+            OutputFields.of(fields -> fields.with("command", OutputSchema.TEXT, ReachabilityCommands::commandLine)
+                    .with("expires", OutputSchema.TEXT, ProbeTargetsAndCredentials::expires)
+                    .withText(ticket -> "Run this on a machine outside the firewall before " + ticket.expires()
+                            + ". It needs Trestle's programs, but no node.\n" + commandLine(ticket) + "\n"));
 
-    private static final OutputFields<List<DiagnosticFinding>> EVIDENCE = OutputFields.<List<DiagnosticFinding>>of()
-            .with("checks", OutputSchema.list(DiagnosticFinding.FIELDS), findings -> findings)
-            .withText(findings -> findings.stream().map(DiagnosticFinding::text).collect(Collectors.joining()));
+    private static final OutputFields<List<DiagnosticFinding>> EVIDENCE = OutputFields.of(fields -> fields.with(
+                    "checks", OutputSchema.list(DiagnosticFinding.FIELDS), findings -> findings)
+            .withText(findings -> findings.stream().map(DiagnosticFinding::text).collect(Collectors.joining())));
 
     private final ReachabilityReportStore store;
     private final ReachabilityReportStore.Dependencies parts;

@@ -57,8 +57,7 @@ public final class OutsideProbeCommand {
             String note,
             @Nullable String command) {}
 
-    private static final OutputFields<OutsideCheck> CHECK = OutputFields.<OutsideCheck>of()
-            .with(
+    private static final OutputFields<OutsideCheck> CHECK = OutputFields.of(fields -> fields.with(
                     "subject",
                     OutputSchema.TEXT,
                     check -> check.subject().name().toLowerCase(Locale.ROOT).replace('_', '-'))
@@ -66,10 +65,10 @@ public final class OutsideProbeCommand {
             .with("port", OutputSchema.NUMBER, OutsideCheck::port)
             .with("result", OutputSchema.TEXT, check -> check.outcome().jsonName())
             .with("words", OutputSchema.TEXT, OutsideCheck::description)
-            .with("cure", OutputSchema.TEXT, OutsideCheck::remedy);
+            .with("cure", OutputSchema.TEXT, OutsideCheck::remedy));
 
-    private static final OutputFields<Run> FIELDS = OutputFields.<Run>of()
-            .with("success", OutputSchema.FLAG, run -> run.report().outcome() == CheckOutcome.VERIFIED)
+    private static final OutputFields<Run> FIELDS = OutputFields.of(fields -> fields.with(
+                    "success", OutputSchema.FLAG, run -> run.report().outcome() == CheckOutcome.VERIFIED)
             .with("result", OutputSchema.TEXT, run -> run.report().outcome().jsonName())
             .with("checks", OutputSchema.list(CHECK), run -> run.report().checks())
             .with("submitted", OutputSchema.FLAG, Run::submitted)
@@ -79,7 +78,7 @@ public final class OutsideProbeCommand {
                 case VERIFIED -> 0;
                 case FAILED -> 1;
                 case NOT_VERIFIED -> EXIT_NOT_VERIFIED;
-            });
+            }));
 
     private OutsideProbeCommand() {}
 

@@ -55,8 +55,7 @@ public final class BridgeSetupCommands implements Subsystem {
 
     private static final OutputFields<List<HostView>> STATUS = OutputFields.blocks(
             "bridges",
-            OutputFields.<HostView>of()
-                    .with(
+            OutputFields.<HostView>of(fields -> fields.with(
                             "Call bridge",
                             "bridge",
                             OutputSchema.TEXT,
@@ -89,7 +88,7 @@ public final class BridgeSetupCommands implements Subsystem {
                             OutputSchema.NUMBER,
                             view -> view.calls().stream()
                                     .mapToInt(call -> call.members().size())
-                                    .sum()),
+                                    .sum())),
             "no call bridge that hosts spaces is connected; " + SETUP);
 
     private final Parts parts;

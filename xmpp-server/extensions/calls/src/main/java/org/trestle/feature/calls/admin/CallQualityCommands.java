@@ -27,12 +27,12 @@ public final class CallQualityCommands {
 
     private record Listing(List<CallQualityView> calls, int offset, int total, List<String> unresponsive) {}
 
-    private static final OutputFields<Listing> LISTING = OutputFields.<Listing>of()
-            .with("calls", OutputSchema.list(CallQualityView.FIELDS), Listing::calls)
-            .with("offset", OutputSchema.NUMBER, Listing::offset)
-            .with("total", OutputSchema.NUMBER, Listing::total)
-            .with("unresponsiveNodes", OutputSchema.list(OutputSchema.TEXT), Listing::unresponsive)
-            .withText(CallQualityCommands::text);
+    private static final OutputFields<Listing> LISTING =
+            OutputFields.of(fields -> fields.with("calls", OutputSchema.list(CallQualityView.FIELDS), Listing::calls)
+                    .with("offset", OutputSchema.NUMBER, Listing::offset)
+                    .with("total", OutputSchema.NUMBER, Listing::total)
+                    .with("unresponsiveNodes", OutputSchema.list(OutputSchema.TEXT), Listing::unresponsive)
+                    .withText(CallQualityCommands::text));
 
     /** The calls to which the list can be restricted. */
     private enum Kind {

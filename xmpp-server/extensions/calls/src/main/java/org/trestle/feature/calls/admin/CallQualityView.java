@@ -64,8 +64,7 @@ record CallQualityView(String name, boolean live, List<Member> members, boolean 
         }
     };
 
-    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
-            .with(
+    private static final OutputFields<Member> MEMBER = OutputFields.of(fields -> fields.with(
                     "name",
                     OutputSchema.TEXT,
                     member -> member.quality().participant().name())
@@ -104,10 +103,10 @@ record CallQualityView(String name, boolean live, List<Member> members, boolean 
             .with(
                     "lastReport",
                     OutputSchema.TEXT,
-                    member -> seconds(member.quality().updated()));
+                    member -> seconds(member.quality().updated())));
 
-    static final OutputFields<CallQualityView> FIELDS = OutputFields.<CallQualityView>of()
-            .with("name", OutputSchema.TEXT, CallQualityView::name)
+    static final OutputFields<CallQualityView> FIELDS = OutputFields.of(fields -> fields.with(
+                    "name", OutputSchema.TEXT, CallQualityView::name)
             .with("id", OutputSchema.TEXT, view -> view.latest().participant().call())
             .with(
                     "space",
@@ -136,7 +135,7 @@ record CallQualityView(String name, boolean live, List<Member> members, boolean 
                     view -> view.total().roundTripMillis().value())
             .with("failures", OutputSchema.NUMBER, view -> view.total().failures())
             .with("reconnects", OutputSchema.NUMBER, view -> view.total().reconnects())
-            .optional("members", OutputSchema.list(MEMBER), view -> view.detailed() ? view.byName() : null);
+            .optional("members", OutputSchema.list(MEMBER), view -> view.detailed() ? view.byName() : null));
 
     ParticipantQuality latest() {
         return members.getLast().quality();

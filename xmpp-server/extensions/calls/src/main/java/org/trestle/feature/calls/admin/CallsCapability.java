@@ -39,11 +39,12 @@ public final class CallsCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .feature(CallsFeature::new)
             .feature(CallQualityFeature::new)
-            .commands(MeetingSpaceCommands::definitions, node -> new MeetingSpaceCommands(stores(node)))
-            .commands(JoinPageCommands::definitions, node -> new JoinPageCommands(stores(node)))
-            .commands(LiveCallCommands::definitions, node -> new LiveCallCommands(stores(node)))
-            .commands(CallQualityCommands::definitions, node -> new CallQualityCommands(stores(node)))
+            .commands("space", MeetingSpaceCommands::definitions, node -> new MeetingSpaceCommands(stores(node)))
+            .commands("space branding", JoinPageCommands::definitions, node -> new JoinPageCommands(stores(node)))
+            .commands("call", LiveCallCommands::definitions, node -> new LiveCallCommands(stores(node)))
+            .commands("call quality", CallQualityCommands::definitions, node -> new CallQualityCommands(stores(node)))
             .commands(
+                    "bridge",
                     BridgeSetupCommands::definitions,
                     (node, parts) -> new BridgeSetupCommands(new BridgeSetupCommands.Parts(
                             stores(node), node.callBridges(), node.config().data(), parts.nodes())))

@@ -20,9 +20,9 @@ public final class JoinPageCommands {
     private record Branding(
             @Nullable Description logo, @Nullable Description background) {}
 
-    private static final OutputFields<Branding> FIELDS = OutputFields.<Branding>of()
-            .with("Logo", "logo", OutputSchema.TEXT, branding -> describe(branding.logo()))
-            .with("Background", "background", OutputSchema.TEXT, branding -> describe(branding.background()));
+    private static final OutputFields<Branding> FIELDS = OutputFields.of(
+            fields -> fields.with("Logo", "logo", OutputSchema.TEXT, branding -> describe(branding.logo()))
+                    .with("Background", "background", OutputSchema.TEXT, branding -> describe(branding.background())));
 
     private final MeetingSpaceAndCallStores services;
     private final JoinPageImageStore images;

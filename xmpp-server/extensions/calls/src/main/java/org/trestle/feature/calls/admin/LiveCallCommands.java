@@ -30,13 +30,13 @@ public final class LiveCallCommands {
             int seconds,
             @Nullable String standby) {}
 
-    private static final OutputFields<LiveCall.Member> MEMBER = OutputFields.<LiveCall.Member>of()
-            .with("name", OutputSchema.TEXT, LiveCall.Member::name)
-            .with("account", OutputSchema.TEXT, LiveCall.Member::account)
-            .with("owner", OutputSchema.FLAG, LiveCall.Member::owner);
+    private static final OutputFields<LiveCall.Member> MEMBER =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, LiveCall.Member::name)
+                    .with("account", OutputSchema.TEXT, LiveCall.Member::account)
+                    .with("owner", OutputSchema.FLAG, LiveCall.Member::owner));
 
-    private static final OutputFields<CallView> SUMMARY = OutputFields.<CallView>of()
-            .with("Space", "name", OutputSchema.TEXT, CallView::name)
+    private static final OutputFields<CallView> SUMMARY = OutputFields.of(fields -> fields.with(
+                    "Space", "name", OutputSchema.TEXT, CallView::name)
             .with("id", OutputSchema.TEXT, view -> view.call().id())
             .with("space", OutputSchema.TEXT, view -> view.call().space())
             .with("Call ID", "callId", OutputSchema.TEXT, CallView::callId)
@@ -64,7 +64,7 @@ public final class LiveCallCommands {
                     "participants",
                     OutputSchema.NUMBER,
                     view -> view.call().members().size())
-            .with("peakParticipants", OutputSchema.NUMBER, view -> view.call().peak());
+            .with("peakParticipants", OutputSchema.NUMBER, view -> view.call().peak()));
 
     private static final OutputFields<CallView> DETAIL = SUMMARY.with(
                     "members", OutputSchema.list(MEMBER), view -> view.call().members())

@@ -75,8 +75,8 @@ public final class MeetingSpaceCommands {
 
     private record PolicyView(GuestPolicy policy, String page, int spacesPerUser) {}
 
-    private static final OutputFields<SpaceView> FIELDS = OutputFields.<SpaceView>of()
-            .with("Space", "name", OutputSchema.TEXT, view -> view.space().displayName())
+    private static final OutputFields<SpaceView> FIELDS = OutputFields.of(fields -> fields.with(
+                    "Space", "name", OutputSchema.TEXT, view -> view.space().displayName())
             .with("ID", "id", OutputSchema.TEXT, view -> view.space().id())
             .with("URI", "uri", OutputSchema.TEXT, view -> view.get(MeetingSpaceField.URI))
             .optional(
@@ -118,16 +118,16 @@ public final class MeetingSpaceCommands {
             .optional("Access methods", "accessMethods", OutputSchema.list(OutputSchema.TEXT), SpaceView::accessMethods)
             .optional("Participants", "participants", OutputSchema.NUMBER, view -> participants(view.call()))
             .optional("secret", OutputSchema.TEXT, view -> view.secret(MeetingSpaceField.SECRET))
-            .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link);
+            .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link));
 
-    private static final OutputFields<SpacePage> LIST = OutputFields.<SpacePage>of()
-            .with("spaces", OutputSchema.list(FIELDS), SpacePage::spaces)
-            .with("offset", OutputSchema.NUMBER, SpacePage::offset)
-            .with("total", OutputSchema.NUMBER, SpacePage::total)
-            .withText(MeetingSpaceCommands::format);
+    private static final OutputFields<SpacePage> LIST =
+            OutputFields.of(fields -> fields.with("spaces", OutputSchema.list(FIELDS), SpacePage::spaces)
+                    .with("offset", OutputSchema.NUMBER, SpacePage::offset)
+                    .with("total", OutputSchema.NUMBER, SpacePage::total)
+                    .withText(MeetingSpaceCommands::format));
 
-    private static final OutputFields<PolicyView> POLICY = OutputFields.<PolicyView>of()
-            .with("Join page", "page", OutputSchema.TEXT, PolicyView::page)
+    private static final OutputFields<PolicyView> POLICY = OutputFields.of(fields -> fields.with(
+                    "Join page", "page", OutputSchema.TEXT, PolicyView::page)
             .with("url", OutputSchema.TEXT, view -> view.policy().url())
             .with(
                     "Joining by call ID",
@@ -144,7 +144,7 @@ public final class MeetingSpaceCommands {
                     "signIn",
                     OutputSchema.FLAG,
                     view -> view.policy().showSignIn())
-            .with("Spaces per user", "spacesPerUser", OutputSchema.NUMBER, PolicyView::spacesPerUser);
+            .with("Spaces per user", "spacesPerUser", OutputSchema.NUMBER, PolicyView::spacesPerUser));
 
     private final MeetingSpaceAndCallStores services;
 

@@ -13,8 +13,8 @@ import org.trestle.runtime.console.OutputSchema;
 
 /** The fields of an event in the webhook's requests, and of a record in the output of commands. */
 final class CallEventFields {
-    static final OutputFields<CallEvent> CALL = OutputFields.<CallEvent>of()
-            .with("Space", "name", OutputSchema.TEXT, event -> event.space().name())
+    static final OutputFields<CallEvent> CALL = OutputFields.of(fields -> fields.with(
+                    "Space", "name", OutputSchema.TEXT, event -> event.space().name())
             .with("Call", "call", OutputSchema.TEXT, CallEvent::call)
             .with("space", OutputSchema.TEXT, event -> event.space().id())
             .optional(
@@ -37,10 +37,12 @@ final class CallEventFields {
                     OutputSchema.NUMBER,
                     event -> event.isEnd() ? event.peak() : null)
             .optional(
-                    "Reason", "reason", OutputSchema.TEXT, event -> event.interrupted() ? CallEvent.INTERRUPTED : null);
+                    "Reason",
+                    "reason",
+                    OutputSchema.TEXT,
+                    event -> event.interrupted() ? CallEvent.INTERRUPTED : null));
 
-    static final OutputFields<CallEvent> PARTICIPANT = OutputFields.<CallEvent>of()
-            .with(
+    static final OutputFields<CallEvent> PARTICIPANT = OutputFields.of(fields -> fields.with(
                     "Participant",
                     "participantName",
                     OutputSchema.TEXT,
@@ -67,14 +69,14 @@ final class CallEventFields {
                     "Reason",
                     "reason",
                     OutputSchema.TEXT,
-                    event -> Strings.emptyToNull(participant(event).reason()));
+                    event -> Strings.emptyToNull(participant(event).reason())));
 
-    static final OutputFields<CallEvent> EVENT = OutputFields.<CallEvent>of()
-            .with("id", OutputSchema.TEXT, CallEvent::id)
-            .with("type", OutputSchema.TEXT, event -> event.type().jsonName())
-            .with("time", OutputSchema.TEXT, CallEvent::time)
-            .optional("call", CALL, event -> event.participant() == null ? event : null)
-            .optional("participant", PARTICIPANT, event -> event.participant() == null ? null : event);
+    static final OutputFields<CallEvent> EVENT =
+            OutputFields.of(fields -> fields.with("id", OutputSchema.TEXT, CallEvent::id)
+                    .with("type", OutputSchema.TEXT, event -> event.type().jsonName())
+                    .with("time", OutputSchema.TEXT, CallEvent::time)
+                    .optional("call", CALL, event -> event.participant() == null ? event : null)
+                    .optional("participant", PARTICIPANT, event -> event.participant() == null ? null : event));
 
     private CallEventFields() {}
 

@@ -22,6 +22,7 @@ import org.trestle.store.StoreReader;
 public final class CallHistoryCapability {
     public static final Capability<BooleanSupplier> DECLARATION = Capability.builder(BooleanSupplier.class)
             .commands(
+                    "call",
                     CallHistoryCommands::definitions,
                     node -> new CallHistoryCommands(
                             CallsCapability.stores(node), node.store(), node.timers(), node.random()))

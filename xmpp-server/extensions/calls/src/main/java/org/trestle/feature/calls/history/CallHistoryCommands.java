@@ -90,19 +90,19 @@ public final class CallHistoryCommands {
     private record ExportedFile(
             String file, long records, @Nullable String incomplete) {}
 
-    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
-            .with("Retention in days", "retentionDays", OutputSchema.NUMBER, Status::retentionDays)
-            .with("Webhook", "webhook", OutputSchema.TEXT, Status::webhook)
-            .with("Undelivered events", "undeliveredEvents", OutputSchema.NUMBER, Status::undelivered);
+    private static final OutputFields<Status> STATUS = OutputFields.of(
+            fields -> fields.with("Retention in days", "retentionDays", OutputSchema.NUMBER, Status::retentionDays)
+                    .with("Webhook", "webhook", OutputSchema.TEXT, Status::webhook)
+                    .with("Undelivered events", "undeliveredEvents", OutputSchema.NUMBER, Status::undelivered));
 
-    private static final OutputFields<ExportedFile> EXPORTED = OutputFields.<ExportedFile>of()
-            .with("File", "file", OutputSchema.TEXT, ExportedFile::file)
-            .with("Records", "records", OutputSchema.NUMBER, ExportedFile::records)
-            .optional("incomplete", OutputSchema.TEXT, ExportedFile::incomplete);
+    private static final OutputFields<ExportedFile> EXPORTED =
+            OutputFields.of(fields -> fields.with("File", "file", OutputSchema.TEXT, ExportedFile::file)
+                    .with("Records", "records", OutputSchema.NUMBER, ExportedFile::records)
+                    .optional("incomplete", OutputSchema.TEXT, ExportedFile::incomplete));
 
-    private static final OutputFields<CallWebhook> WEBHOOK = OutputFields.<CallWebhook>of()
-            .with("Webhook", "webhook", OutputSchema.TEXT, CallWebhook::toString)
-            .with("Secret", "secret", OutputSchema.TEXT, CallWebhook::secret);
+    private static final OutputFields<CallWebhook> WEBHOOK =
+            OutputFields.of(fields -> fields.with("Webhook", "webhook", OutputSchema.TEXT, CallWebhook::toString)
+                    .with("Secret", "secret", OutputSchema.TEXT, CallWebhook::secret));
 
     private final MeetingSpaceAndCallStores stores;
     private final Cluster cluster;
@@ -209,8 +209,7 @@ public final class CallHistoryCommands {
     }
 
     private static OutputFields<Page> page(String name, OutputFields<CallEvent> record) {
-        return OutputFields.<Page>of()
-                .with(name, OutputSchema.list(record), Page::records)
+        return OutputFields.<Page>of(fields -> fields.with(name, OutputSchema.list(record), Page::records)
                 .with("offset", OutputSchema.NUMBER, Page::offset)
                 .with("total", OutputSchema.NUMBER, Page::total)
                 .optional("incomplete", OutputSchema.TEXT, Page::incomplete)
@@ -220,7 +219,7 @@ public final class CallHistoryCommands {
                                         .map(each -> "***\n" + record.text(each))
                                         .collect(Collectors.joining())
                                 + PageOptions.continuation(
-                                        page.offset(), page.records().size(), page.total()));
+                                        page.offset(), page.records().size(), page.total())));
     }
 
     private Page calls(ConsoleRequest request) throws ConsoleException {

@@ -20,10 +20,10 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
 public final class MucServiceCommands {
-    private static final OutputFields<MucServiceUsage> SERVICE = OutputFields.<MucServiceUsage>of()
-            .with("domain", OutputSchema.TEXT, MucServiceUsage::domain)
-            .with("rooms", OutputSchema.NUMBER, use -> (long) use.rooms())
-            .with("people", OutputSchema.NUMBER, use -> (long) use.occupants());
+    private static final OutputFields<MucServiceUsage> SERVICE =
+            OutputFields.of(fields -> fields.with("domain", OutputSchema.TEXT, MucServiceUsage::domain)
+                    .with("rooms", OutputSchema.NUMBER, use -> (long) use.rooms())
+                    .with("people", OutputSchema.NUMBER, use -> (long) use.occupants()));
 
     private static final OutputFields<List<MucServiceUsage>> SERVICES = OutputFields.lines(
             "services",

@@ -48,38 +48,38 @@ public final class RoomAdminCommands {
 
     private record Limits(int occupants, int persistentRooms) {}
 
-    private static final OutputFields<Summary> SUMMARY = OutputFields.<Summary>of()
-            .with("room", OutputSchema.TEXT, Summary::address)
-            .with("bytes", OutputSchema.NUMBER, Summary::bytes)
-            .with("occupants", OutputSchema.NUMBER, room -> (long) room.occupants())
-            .with("persistent", OutputSchema.FLAG, Summary::persistent)
-            .optional("creator", OutputSchema.TEXT, Summary::creator)
-            .optional("name", OutputSchema.TEXT, room -> room.name().isEmpty() ? null : room.name());
+    private static final OutputFields<Summary> SUMMARY =
+            OutputFields.of(fields -> fields.with("room", OutputSchema.TEXT, Summary::address)
+                    .with("bytes", OutputSchema.NUMBER, Summary::bytes)
+                    .with("occupants", OutputSchema.NUMBER, room -> (long) room.occupants())
+                    .with("persistent", OutputSchema.FLAG, Summary::persistent)
+                    .optional("creator", OutputSchema.TEXT, Summary::creator)
+                    .optional("name", OutputSchema.TEXT, room -> room.name().isEmpty() ? null : room.name()));
 
-    private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
-            .with("rooms", OutputSchema.list(SUMMARY), Page::rooms)
-            .with("offset", OutputSchema.NUMBER, page -> (long) page.offset())
-            .with("total", OutputSchema.NUMBER, page -> (long) page.total())
-            .withText(RoomAdminCommands::text);
+    private static final OutputFields<Page> PAGE =
+            OutputFields.of(fields -> fields.with("rooms", OutputSchema.list(SUMMARY), Page::rooms)
+                    .with("offset", OutputSchema.NUMBER, page -> (long) page.offset())
+                    .with("total", OutputSchema.NUMBER, page -> (long) page.total())
+                    .withText(RoomAdminCommands::text));
 
-    private static final OutputFields<Part> PART = OutputFields.<Part>of()
-            .with("table", OutputSchema.TEXT, Part::table)
-            .with("rows", OutputSchema.NUMBER, part -> (long) part.rows())
-            .with("bytes", OutputSchema.NUMBER, Part::bytes);
+    private static final OutputFields<Part> PART =
+            OutputFields.of(fields -> fields.with("table", OutputSchema.TEXT, Part::table)
+                    .with("rows", OutputSchema.NUMBER, part -> (long) part.rows())
+                    .with("bytes", OutputSchema.NUMBER, Part::bytes));
 
-    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
-            .with("jid", OutputSchema.TEXT, Member::jid)
-            .with("affiliation", OutputSchema.TEXT, Member::affiliation);
+    private static final OutputFields<Member> MEMBER =
+            OutputFields.of(fields -> fields.with("jid", OutputSchema.TEXT, Member::jid)
+                    .with("affiliation", OutputSchema.TEXT, Member::affiliation));
 
-    private static final OutputFields<Occupant> OCCUPANT = OutputFields.<Occupant>of()
-            .with("nickname", OutputSchema.TEXT, Occupant::nick)
-            .with("jid", OutputSchema.TEXT, occupant -> occupant.jid().toString())
-            .with("role", OutputSchema.TEXT, occupant -> occupant.role().value())
-            .with("presenceBytes", OutputSchema.NUMBER, occupant ->
-                    (long) occupant.content().length());
+    private static final OutputFields<Occupant> OCCUPANT =
+            OutputFields.of(fields -> fields.with("nickname", OutputSchema.TEXT, Occupant::nick)
+                    .with("jid", OutputSchema.TEXT, occupant -> occupant.jid().toString())
+                    .with("role", OutputSchema.TEXT, occupant -> occupant.role().value())
+                    .with("presenceBytes", OutputSchema.NUMBER, occupant ->
+                            (long) occupant.content().length()));
 
-    private static final OutputFields<Details> DETAILS = OutputFields.<Details>of()
-            .with("room", OutputSchema.TEXT, room -> room.summary().address())
+    private static final OutputFields<Details> DETAILS = OutputFields.of(fields -> fields.with(
+                    "room", OutputSchema.TEXT, room -> room.summary().address())
             .with("name", OutputSchema.TEXT, Details::name)
             .with("bytes", OutputSchema.NUMBER, room -> room.summary().bytes())
             .with("persistent", OutputSchema.FLAG, room -> room.summary().persistent())
@@ -91,12 +91,12 @@ public final class RoomAdminCommands {
             .with("storage", OutputSchema.list(PART), Details::parts)
             .with("affiliations", OutputSchema.list(MEMBER), Details::affiliations)
             .with("occupants", OutputSchema.list(OCCUPANT), Details::occupants)
-            .withText(RoomAdminCommands::text);
+            .withText(RoomAdminCommands::text));
 
-    private static final OutputFields<Limits> LIMITS = OutputFields.<Limits>of()
-            .with("Occupants per room", "occupants", OutputSchema.NUMBER, limits -> (long) limits.occupants())
+    private static final OutputFields<Limits> LIMITS = OutputFields.of(fields -> fields.with(
+                    "Occupants per room", "occupants", OutputSchema.NUMBER, limits -> (long) limits.occupants())
             .with("Persistent rooms per account", "persistentRooms", OutputSchema.NUMBER, limits ->
-                    (long) limits.persistentRooms());
+                    (long) limits.persistentRooms()));
 
     private final Cluster cluster;
     private final DataLossGuard.OwnerEstimator store;

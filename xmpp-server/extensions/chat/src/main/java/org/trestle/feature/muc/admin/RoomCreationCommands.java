@@ -20,18 +20,18 @@ import org.trestle.xmpp.policy.ClusterWideSetting;
 
 /** The {@code xmpp room} commands that set who may create rooms, and how new rooms are configured. */
 public final class RoomCreationCommands {
-    private static final OutputFields<Defaults> DEFAULTS = OutputFields.<Defaults>of()
-            .with("Persistent", "persistent", OutputSchema.FLAG, Defaults::persistent)
-            .with("Public", "public", OutputSchema.FLAG, Defaults::listed)
-            .with("Members only", "membersOnly", OutputSchema.FLAG, Defaults::membersOnly)
-            .with("Moderated", "moderated", OutputSchema.FLAG, Defaults::moderated)
-            .with("Non-anonymous", "nonAnonymous", OutputSchema.FLAG, Defaults::nonAnonymous)
-            .with("Archive", "archive", OutputSchema.FLAG, Defaults::archived)
-            .with("History messages", "history", OutputSchema.NUMBER, Defaults::historyLength);
+    private static final OutputFields<Defaults> DEFAULTS =
+            OutputFields.of(fields -> fields.with("Persistent", "persistent", OutputSchema.FLAG, Defaults::persistent)
+                    .with("Public", "public", OutputSchema.FLAG, Defaults::listed)
+                    .with("Members only", "membersOnly", OutputSchema.FLAG, Defaults::membersOnly)
+                    .with("Moderated", "moderated", OutputSchema.FLAG, Defaults::moderated)
+                    .with("Non-anonymous", "nonAnonymous", OutputSchema.FLAG, Defaults::nonAnonymous)
+                    .with("Archive", "archive", OutputSchema.FLAG, Defaults::archived)
+                    .with("History messages", "history", OutputSchema.NUMBER, Defaults::historyLength));
 
-    private static final OutputFields<Creators> CREATORS = OutputFields.<Creators>of()
-            .with("allowed", OutputSchema.TEXT, Creators::word)
-            .withText(creators -> creators.word() + ": " + effect(creators) + "\n");
+    private static final OutputFields<Creators> CREATORS =
+            OutputFields.of(fields -> fields.with("allowed", OutputSchema.TEXT, Creators::word)
+                    .withText(creators -> creators.word() + ": " + effect(creators) + "\n"));
 
     private final Cluster cluster;
 

@@ -41,13 +41,19 @@ public final class RoomsCapability {
                 .featureAfter(MucFeature.class, ArchiveFeature::new)
                 .featureAfter(MucFeature.class, ModerationFeature::new)
                 .commands(
+                        "xmpp muc",
                         MucServiceCommands::definitions,
                         node -> new MucServiceCommands(node.cluster(), node.settings()))
                 .commands(
+                        "xmpp room",
                         RoomAdminCommands::definitions,
                         (node, parts) -> new RoomAdminCommands(node.cluster(), parts.storedData()))
-                .commands(RoomCreationCommands::definitions, node -> new RoomCreationCommands(node.cluster()))
                 .commands(
+                        "xmpp room",
+                        RoomCreationCommands::definitions,
+                        node -> new RoomCreationCommands(node.cluster()))
+                .commands(
+                        "xmpp room",
                         RoomModerationCommands::definitions,
                         (node, parts) -> new RoomModerationCommands(
                                 node.cluster(), node.accounts(), parts.storedData(), parts.rooms()))

@@ -15,6 +15,7 @@ public final class PubSubCapability {
     public static final Capability<PubSubAdministration> DECLARATION = Capability.builder(PubSubAdministration.class)
             .featureBefore(ExtDiscoFeature.class, PubSubFeature::new)
             .commands(
+                    "xmpp pubsub",
                     PubSubCommands::definitions,
                     (node, administration) -> new PubSubCommands(node.cluster(), administration))
             .helpAfter("xmpp export")

@@ -21,17 +21,17 @@ import org.trestle.runtime.shell.ConsoleException;
 /** The {@code xmpp pubsub} commands. */
 public final class PubSubCommands {
 
-    private static final OutputFields<NodeSummary> NODE = OutputFields.<NodeSummary>of()
-            .with("Node", "node", OutputSchema.TEXT, NodeSummary::name)
-            .with(
-                    "Created by",
-                    "creator",
-                    OutputSchema.TEXT,
-                    node -> node.creator().toString())
-            .with("Access model", "accessModel", OutputSchema.TEXT, NodeSummary::accessModel)
-            .with("Items", "items", OutputSchema.NUMBER, node -> (long) node.items())
-            .with("Bytes", "bytes", OutputSchema.NUMBER, NodeSummary::bytes)
-            .with("Subscriptions", "subscriptions", OutputSchema.NUMBER, node -> (long) node.subscriptions());
+    private static final OutputFields<NodeSummary> NODE =
+            OutputFields.of(fields -> fields.with("Node", "node", OutputSchema.TEXT, NodeSummary::name)
+                    .with(
+                            "Created by",
+                            "creator",
+                            OutputSchema.TEXT,
+                            node -> node.creator().toString())
+                    .with("Access model", "accessModel", OutputSchema.TEXT, NodeSummary::accessModel)
+                    .with("Items", "items", OutputSchema.NUMBER, node -> (long) node.items())
+                    .with("Bytes", "bytes", OutputSchema.NUMBER, NodeSummary::bytes)
+                    .with("Subscriptions", "subscriptions", OutputSchema.NUMBER, node -> (long) node.subscriptions()));
 
     private final Cluster cluster;
     private final PubSubAdministration administration;

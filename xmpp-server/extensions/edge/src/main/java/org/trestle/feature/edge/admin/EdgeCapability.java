@@ -18,7 +18,7 @@ import org.trestle.runtime.shell.ConsoleException;
 /** Registers the administration of the edges with the node. {@link EdgeService} runs the links to them. */
 public final class EdgeCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(EdgeCommands::definitions, (node, parts) -> new EdgeCommands(parts.commands()))
+            .commands("edge", EdgeCommands::definitions, (node, parts) -> new EdgeCommands(parts.commands()))
             .install(EdgeCapability::install)
             .settings(EdgeCommands::settings)
             // A rollback must not restore an edge that was removed because it was stolen.

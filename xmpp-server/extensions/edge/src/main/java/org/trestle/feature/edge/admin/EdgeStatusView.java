@@ -42,14 +42,14 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
         }
     }
 
-    private static final OutputFields<Name> NAME = OutputFields.<Name>of()
-            .with("name", OutputSchema.TEXT, Name::name)
-            .with("certificateFile", OutputSchema.TEXT, Name::certificate)
-            .with("selfSigned", OutputSchema.FLAG, Name::selfSigned)
-            .with("expires", OutputSchema.TEXT, Name::expires);
+    private static final OutputFields<Name> NAME =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Name::name)
+                    .with("certificateFile", OutputSchema.TEXT, Name::certificate)
+                    .with("selfSigned", OutputSchema.FLAG, Name::selfSigned)
+                    .with("expires", OutputSchema.TEXT, Name::expires));
 
-    private static final OutputFields<Tunnel> TUNNEL = OutputFields.<Tunnel>of()
-            .with("node", OutputSchema.TEXT, Tunnel::node)
+    private static final OutputFields<Tunnel> TUNNEL = OutputFields.of(fields -> fields.with(
+                    "node", OutputSchema.TEXT, Tunnel::node)
             .with("up", OutputSchema.FLAG, Tunnel::up)
             .with("accepting", OutputSchema.FLAG, Tunnel::accepting)
             .with("ageSeconds", OutputSchema.NUMBER, tunnel -> tunnel.age().toSeconds())
@@ -58,46 +58,49 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                     OutputSchema.NUMBER,
                     tunnel -> TimeUnit.NANOSECONDS.toMicros(tunnel.roundTrip().toNanos()))
             .with("clients", OutputSchema.NUMBER, Tunnel::clients)
-            .optional("lastError", OutputSchema.TEXT, tunnel -> tunnel.failure() == null ? null : tunnel.problem());
+            .optional("lastError", OutputSchema.TEXT, tunnel -> tunnel.failure() == null ? null : tunnel.problem()));
 
-    private static final OutputFields<Activity> ACTIVITY = OutputFields.<Activity>of()
-            .with("name", OutputSchema.TEXT, Activity::label)
-            .with("lastAddress", OutputSchema.TEXT, Activity::address)
-            .with("count", OutputSchema.NUMBER, Activity::count)
-            .with("ageSeconds", OutputSchema.NUMBER, activity -> TimeUnit.MILLISECONDS.toSeconds(activity.ageMillis()));
+    private static final OutputFields<Activity> ACTIVITY =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Activity::label)
+                    .with("lastAddress", OutputSchema.TEXT, Activity::address)
+                    .with("count", OutputSchema.NUMBER, Activity::count)
+                    .with(
+                            "ageSeconds",
+                            OutputSchema.NUMBER,
+                            activity -> TimeUnit.MILLISECONDS.toSeconds(activity.ageMillis())));
 
-    private static final OutputFields<AdvertisedEdgeConfig> PORTS = OutputFields.<AdvertisedEdgeConfig>of()
-            .with("https", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpsPort)
-            .with("client", OutputSchema.NUMBER, AdvertisedEdgeConfig::clientPort)
-            .with("http", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpPort)
-            .with("turn", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnPort)
-            .with("turnTls", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnTlsPort)
-            .with("firstRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::firstRelayPort)
-            .with("lastRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::lastRelayPort);
+    private static final OutputFields<AdvertisedEdgeConfig> PORTS =
+            OutputFields.of(fields -> fields.with("https", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpsPort)
+                    .with("client", OutputSchema.NUMBER, AdvertisedEdgeConfig::clientPort)
+                    .with("http", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpPort)
+                    .with("turn", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnPort)
+                    .with("turnTls", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnTlsPort)
+                    .with("firstRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::firstRelayPort)
+                    .with("lastRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::lastRelayPort));
 
-    private static final OutputFields<RelayState> RELAY = OutputFields.<RelayState>of()
-            .with("running", OutputSchema.FLAG, RelayState::running)
-            .with("allocations", OutputSchema.NUMBER, RelayState::totalAllocations)
-            .with("allocationsByTransport", OutputSchema.map(OutputSchema.NUMBER), RelayState::allocations)
-            .with("packetsToPeers", OutputSchema.NUMBER, RelayState::packetsToPeers)
-            .with("packetsToClients", OutputSchema.NUMBER, RelayState::packetsToClients)
-            .with("outsideTraffic", OutputSchema.list(ACTIVITY), RelayState::sightings)
-            .with("keyEpochs", OutputSchema.list(OutputSchema.NUMBER), RelayState::keyEpochs)
-            .with(
-                    "refusals",
-                    OutputSchema.list(ACTIVITY),
-                    relay -> relay.refusals().stream()
-                            .map(RelayRefusals::activity)
-                            .toList());
+    private static final OutputFields<RelayState> RELAY =
+            OutputFields.of(fields -> fields.with("running", OutputSchema.FLAG, RelayState::running)
+                    .with("allocations", OutputSchema.NUMBER, RelayState::totalAllocations)
+                    .with("allocationsByTransport", OutputSchema.map(OutputSchema.NUMBER), RelayState::allocations)
+                    .with("packetsToPeers", OutputSchema.NUMBER, RelayState::packetsToPeers)
+                    .with("packetsToClients", OutputSchema.NUMBER, RelayState::packetsToClients)
+                    .with("outsideTraffic", OutputSchema.list(ACTIVITY), RelayState::sightings)
+                    .with("keyEpochs", OutputSchema.list(OutputSchema.NUMBER), RelayState::keyEpochs)
+                    .with(
+                            "refusals",
+                            OutputSchema.list(ACTIVITY),
+                            relay -> relay.refusals().stream()
+                                    .map(RelayRefusals::activity)
+                                    .toList()));
 
-    private static final OutputFields<EdgeStatusReport> REPORT = OutputFields.<EdgeStatusReport>of()
-            .with("ports", OutputSchema.list(ACTIVITY), EdgeStatusReport::arrivals)
-            .with("unpublishedNames", OutputSchema.list(ACTIVITY), EdgeStatusReport::unpublished)
-            .with("tunnelRefusals", OutputSchema.list(ACTIVITY), EdgeStatusReport::tunnelRefusals)
-            .with("counters", OutputSchema.map(OutputSchema.NUMBER), EdgeStatusReport::counters);
+    private static final OutputFields<EdgeStatusReport> REPORT =
+            OutputFields.of(fields -> fields.with("ports", OutputSchema.list(ACTIVITY), EdgeStatusReport::arrivals)
+                    .with("unpublishedNames", OutputSchema.list(ACTIVITY), EdgeStatusReport::unpublished)
+                    .with("tunnelRefusals", OutputSchema.list(ACTIVITY), EdgeStatusReport::tunnelRefusals)
+                    .with("counters", OutputSchema.map(OutputSchema.NUMBER), EdgeStatusReport::counters));
 
-    private static final OutputFields<EdgeStatusSnapshot> EDGE = OutputFields.<EdgeStatusSnapshot>of()
-            .with("name", OutputSchema.TEXT, edge -> edge.edge().name())
+    private static final OutputFields<EdgeStatusSnapshot> EDGE = OutputFields.of(fields -> fields.with(
+                    "name", OutputSchema.TEXT, edge -> edge.edge().name())
             .with("address", OutputSchema.TEXT, edge -> edge.edge().endpoint())
             .optional(
                     "site",
@@ -117,17 +120,17 @@ record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
                     "relay",
                     RELAY,
                     edge -> edge.report() == null ? null : edge.report().relay())
-            .optional("activity", REPORT, EdgeStatusSnapshot::report);
+            .optional("activity", REPORT, EdgeStatusSnapshot::report));
 
-    static final OutputFields<EdgeStatusView> FIELDS = OutputFields.<EdgeStatusView>of()
-            .with("edges", OutputSchema.list(EDGE), view -> view.survey().edges())
+    static final OutputFields<EdgeStatusView> FIELDS = OutputFields.of(fields -> fields.with(
+                    "edges", OutputSchema.list(EDGE), view -> view.survey().edges())
             .with("published", OutputSchema.list(NAME), EdgeStatusView::names)
             .with(
                     "unresponsiveNodes",
                     OutputSchema.list(OutputSchema.TEXT),
                     view -> view.survey().unresponsive())
             .withText(EdgeStatusView::text)
-            .exit(view -> view.check() && !view.allUp() ? CheckResult.EXIT_NOT_SERVING : 0);
+            .exit(view -> view.check() && !view.allUp() ? CheckResult.EXIT_NOT_SERVING : 0));
 
     private static @Nullable String ofProfile(
             EdgeStatusSnapshot edge, OutputFields.Getter<AdvertisedEdgeConfig, String> getter) {

@@ -21,10 +21,10 @@ import org.trestle.runtime.console.OutputSchema;
  * @param silent the edges whose addresses are unknown, because this node has not reached them since it started
  */
 record PublicDnsRecords(List<String> records, List<String> silent) {
-    static final OutputFields<PublicDnsRecords> FIELDS = OutputFields.<PublicDnsRecords>of()
-            .with("records", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::records)
-            .with("missingEdges", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::silent)
-            .withText(PublicDnsRecords::text);
+    static final OutputFields<PublicDnsRecords> FIELDS = OutputFields.of(
+            fields -> fields.with("records", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::records)
+                    .with("missingEdges", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::silent)
+                    .withText(PublicDnsRecords::text));
 
     /**
      * Returns the DNS records that outside clients and servers need in order to reach the edge proxies.

@@ -41,10 +41,12 @@ public final class FederationCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
             .serverDomains(FederatedDomains::of)
             .commands(
+                    "xmpp federation",
                     FederationCommands::definitions,
                     (node, parts) ->
                             new FederationCommands(node.cluster(), node.settings(), parts.survey, parts.hasEdges))
             .commands(
+                    "xmpp federation links, probe server",
                     FederationLinkCommands::definitions,
                     (node, parts) -> new FederationLinkCommands(
                             new FederationStore(node.cluster().tables()), node.settings(), parts.survey, parts.local))

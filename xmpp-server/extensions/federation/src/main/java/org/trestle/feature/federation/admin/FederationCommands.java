@@ -49,15 +49,15 @@ final class FederationCommands {
     private static final int MAX_AUTHORITY_BYTES = 64 * 1024;
     private static final Pattern ROUTE = Pattern.compile("(?:\\[([^]]+)]|([^:\\s]+))(?::(\\d{1,5}))?");
 
-    private static final OutputFields<DomainRule> RULE = OutputFields.<DomainRule>of()
-            .with("domain", OutputSchema.TEXT, DomainRule::domain)
-            .with("allowed", OutputSchema.FLAG, DomainRule::allowed)
-            .with("route", OutputSchema.TEXT, DomainRule::route)
-            .with("verifyCertificate", OutputSchema.FLAG, DomainRule::verifyCertificate)
-            .with("bidirectional", OutputSchema.FLAG, DomainRule::bidirectional);
+    private static final OutputFields<DomainRule> RULE =
+            OutputFields.of(fields -> fields.with("domain", OutputSchema.TEXT, DomainRule::domain)
+                    .with("allowed", OutputSchema.FLAG, DomainRule::allowed)
+                    .with("route", OutputSchema.TEXT, DomainRule::route)
+                    .with("verifyCertificate", OutputSchema.FLAG, DomainRule::verifyCertificate)
+                    .with("bidirectional", OutputSchema.FLAG, DomainRule::bidirectional));
 
-    private static final OutputFields<FederationPolicy> POLICY = OutputFields.<FederationPolicy>of()
-            .with("Mode", "mode", OutputSchema.TEXT, policy -> policy.mode().label())
+    private static final OutputFields<FederationPolicy> POLICY = OutputFields.of(fields -> fields.with(
+                    "Mode", "mode", OutputSchema.TEXT, policy -> policy.mode().label())
             .with("rules", OutputSchema.list(RULE), FederationCommands::rules)
             .with(
                     "Rule",
@@ -72,12 +72,12 @@ final class FederationCommands {
                     "authorities",
                     OutputSchema.list(OutputSchema.TEXT),
                     policy -> policy.authorities().keySet())
-            .with("Outbound path", "outbound", OutputSchema.TEXT, policy -> policy.throughEdge() ? "edge" : "direct");
+            .with("Outbound path", "outbound", OutputSchema.TEXT, policy -> policy.throughEdge() ? "edge" : "direct"));
 
     private static final OutputFields<List<Map.Entry<FederationLimit, Integer>>> LIMITS = OutputFields.lines(
             "limits",
-            OutputFields.<Map.Entry<FederationLimit, Integer>>of()
-                    .with("name", OutputSchema.TEXT, limit -> limit.getKey().label())
+            OutputFields.<Map.Entry<FederationLimit, Integer>>of(fields -> fields.with(
+                            "name", OutputSchema.TEXT, limit -> limit.getKey().label())
                     .with("value", OutputSchema.NUMBER, Map.Entry::getValue)
                     .with(
                             "default",
@@ -86,7 +86,7 @@ final class FederationCommands {
                     .with(
                             "description",
                             OutputSchema.TEXT,
-                            limit -> limit.getKey().description()),
+                            limit -> limit.getKey().description())),
             limit -> String.format(
                     Locale.ROOT,
                     "%-23s %7d  %s",

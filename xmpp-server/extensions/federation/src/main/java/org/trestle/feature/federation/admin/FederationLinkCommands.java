@@ -35,32 +35,32 @@ import org.trestle.xmpp.endpoint.Backlog;
 final class FederationLinkCommands {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final OutputFields<Link> LINK = OutputFields.<Link>of()
-            .with("node", OutputSchema.TEXT, Link::node)
-            .with("local", OutputSchema.TEXT, Link::local)
-            .with("remote", OutputSchema.TEXT, Link::remote)
-            .with("direction", OutputSchema.TEXT, Link::direction)
-            .with("state", OutputSchema.TEXT, Link::state)
-            .with("address", OutputSchema.TEXT, Link::address)
-            .with("authentication", OutputSchema.TEXT, Link::authentication)
-            .with("streamManagement", OutputSchema.TEXT, Link::management)
-            .with("since", OutputSchema.TEXT, Link::since)
-            .with("sent", OutputSchema.NUMBER, Link::sent)
-            .with("received", OutputSchema.NUMBER, Link::received)
-            .with("queued", OutputSchema.NUMBER, Link::queued)
-            .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Link::lastingBacklog)
-            .with("problem", OutputSchema.TEXT, Link::problem);
+    private static final OutputFields<Link> LINK =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, Link::node)
+                    .with("local", OutputSchema.TEXT, Link::local)
+                    .with("remote", OutputSchema.TEXT, Link::remote)
+                    .with("direction", OutputSchema.TEXT, Link::direction)
+                    .with("state", OutputSchema.TEXT, Link::state)
+                    .with("address", OutputSchema.TEXT, Link::address)
+                    .with("authentication", OutputSchema.TEXT, Link::authentication)
+                    .with("streamManagement", OutputSchema.TEXT, Link::management)
+                    .with("since", OutputSchema.TEXT, Link::since)
+                    .with("sent", OutputSchema.NUMBER, Link::sent)
+                    .with("received", OutputSchema.NUMBER, Link::received)
+                    .with("queued", OutputSchema.NUMBER, Link::queued)
+                    .optional(BacklogOutput.NAME, BacklogOutput.FIELDS, Link::lastingBacklog)
+                    .with("problem", OutputSchema.TEXT, Link::problem));
 
-    private static final OutputFields<Refusal> REFUSAL = OutputFields.<Refusal>of()
-            .with("node", OutputSchema.TEXT, Refusal::node)
-            .with("remote", OutputSchema.TEXT, Refusal::remote)
-            .with("reason", OutputSchema.TEXT, Refusal::reason);
+    private static final OutputFields<Refusal> REFUSAL =
+            OutputFields.of(fields -> fields.with("node", OutputSchema.TEXT, Refusal::node)
+                    .with("remote", OutputSchema.TEXT, Refusal::remote)
+                    .with("reason", OutputSchema.TEXT, Refusal::reason));
 
-    private static final OutputFields<Report> LINKS = OutputFields.<Report>of()
-            .with("links", OutputSchema.list(LINK), Report::links)
-            .with("refusals", OutputSchema.list(REFUSAL), Report::refusals)
-            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), Report::silent)
-            .withText(FederationLinkCommands::text);
+    private static final OutputFields<Report> LINKS =
+            OutputFields.of(fields -> fields.with("links", OutputSchema.list(LINK), Report::links)
+                    .with("refusals", OutputSchema.list(REFUSAL), Report::refusals)
+                    .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), Report::silent)
+                    .withText(FederationLinkCommands::text));
 
     /**
      * The result of a test connection to another server.
@@ -72,25 +72,27 @@ final class FederationLinkCommands {
             List<ConnectionStepResult> steps,
             @Nullable ConnectionStepResult failure) {}
 
-    private static final OutputFields<Probe> PROBE = OutputFields.<Probe>of()
-            .with("success", OutputSchema.FLAG, probe -> probe.failure() == null)
-            .with("local", OutputSchema.TEXT, probe -> probe.pair().local())
-            .with("remote", OutputSchema.TEXT, probe -> probe.pair().remote())
-            .with(
-                    "steps",
-                    OutputSchema.list(OutputFields.<ConnectionStepResult>of()
-                            .with("step", OutputSchema.TEXT, step -> step.kind().label())
-                            .with("success", OutputSchema.FLAG, ConnectionStepResult::success)
-                            .with("description", OutputSchema.TEXT, ConnectionStepResult::description)),
-                    Probe::steps)
-            .with(
-                    "remedy",
-                    OutputSchema.TEXT,
-                    probe -> probe.failure() == null
-                            ? null
-                            : remedy(probe.failure().kind(), probe.pair()))
-            .withText(FederationLinkCommands::text)
-            .exit(probe -> probe.failure() == null ? 0 : 1);
+    private static final OutputFields<Probe> PROBE =
+            OutputFields.of(empty -> empty.with("success", OutputSchema.FLAG, probe -> probe.failure() == null)
+                    .with("local", OutputSchema.TEXT, probe -> probe.pair().local())
+                    .with("remote", OutputSchema.TEXT, probe -> probe.pair().remote())
+                    .with(
+                            "steps",
+                            OutputSchema.list(OutputFields.<ConnectionStepResult>of(fields -> fields.with(
+                                            "step",
+                                            OutputSchema.TEXT,
+                                            step -> step.kind().label())
+                                    .with("success", OutputSchema.FLAG, ConnectionStepResult::success)
+                                    .with("description", OutputSchema.TEXT, ConnectionStepResult::description))),
+                            Probe::steps)
+                    .with(
+                            "remedy",
+                            OutputSchema.TEXT,
+                            probe -> probe.failure() == null
+                                    ? null
+                                    : remedy(probe.failure().kind(), probe.pair()))
+                    .withText(FederationLinkCommands::text)
+                    .exit(probe -> probe.failure() == null ? 0 : 1));
 
     private final FederationStore store;
     private final ClusterWideSettingsStore settings;

@@ -36,11 +36,15 @@ public final class JitsiCapability {
     public static final Capability<TurnAdminOperations> DECLARATION = Capability.builder(TurnAdminOperations.class)
             .featureAfter(MucFeature.class, rooms -> new JitsiFeature(rooms, services()))
             .commands(
+                    "xmpp jitsi",
                     JitsiCommands::definitions,
                     (node, turn) -> new JitsiCommands(
                             node.cluster(), node.accounts(), node.callBridges(), node.settings(), turn, node.random()))
-            .commands(TokenCommands::definitions, node -> new TokenCommands(node.cluster()))
-            .commands(MeetingSettingCommands::definitions, node -> new MeetingSettingCommands(node.cluster()))
+            .commands("xmpp jitsi tokens", TokenCommands::definitions, node -> new TokenCommands(node.cluster()))
+            .commands(
+                    "xmpp jitsi",
+                    MeetingSettingCommands::definitions,
+                    node -> new MeetingSettingCommands(node.cluster()))
             .install(JitsiCapability::install)
             .settings(JitsiSections::all)
             .reservedDomains(JitsiInstallations::reservedDomains)

@@ -60,12 +60,14 @@ public final class JitsiCommands {
             List<ServiceAccount> serviceAccounts,
             @Nullable String guests) {}
 
-    private static final OutputFields<ServiceAccount> SERVICE_ACCOUNT = OutputFields.<ServiceAccount>of()
-            .with("jid", OutputSchema.TEXT, ServiceAccount::jid)
-            .optional("password", OutputSchema.TEXT, ServiceAccount::password);
+    private static final OutputFields<ServiceAccount> SERVICE_ACCOUNT =
+            OutputFields.of(fields -> fields.with("jid", OutputSchema.TEXT, ServiceAccount::jid)
+                    .optional("password", OutputSchema.TEXT, ServiceAccount::password));
 
-    private static final OutputFields<EnableResult> ENABLED = OutputFields.<EnableResult>of()
-            .with("domain", OutputSchema.TEXT, enabled -> enabled.installation().domain())
+    private static final OutputFields<EnableResult> ENABLED = OutputFields.of(fields -> fields.with(
+                    "domain",
+                    OutputSchema.TEXT,
+                    enabled -> enabled.installation().domain())
             .with("rooms", OutputSchema.TEXT, enabled -> enabled.installation().rooms())
             .with(
                     "bridges",
@@ -73,15 +75,15 @@ public final class JitsiCommands {
                     enabled -> enabled.installation().brewery())
             .optional("guests", OutputSchema.TEXT, EnableResult::guests)
             .with("accounts", OutputSchema.list(SERVICE_ACCOUNT), EnableResult::serviceAccounts)
-            .withText(JitsiCommands::format);
+            .withText(JitsiCommands::format));
 
     private record ProgramResult(String brewery, String hiddenDomain, List<ServiceAccount> serviceAccounts) {}
 
-    private static final OutputFields<ProgramResult> PROGRAM = OutputFields.<ProgramResult>of()
-            .with("brewery", OutputSchema.TEXT, ProgramResult::brewery)
-            .with("hiddenDomain", OutputSchema.TEXT, ProgramResult::hiddenDomain)
-            .with("accounts", OutputSchema.list(SERVICE_ACCOUNT), ProgramResult::serviceAccounts)
-            .withText(JitsiCommands::format);
+    private static final OutputFields<ProgramResult> PROGRAM =
+            OutputFields.of(fields -> fields.with("brewery", OutputSchema.TEXT, ProgramResult::brewery)
+                    .with("hiddenDomain", OutputSchema.TEXT, ProgramResult::hiddenDomain)
+                    .with("accounts", OutputSchema.list(SERVICE_ACCOUNT), ProgramResult::serviceAccounts)
+                    .withText(JitsiCommands::format));
 
     private final Cluster cluster;
     private final Accounts accounts;

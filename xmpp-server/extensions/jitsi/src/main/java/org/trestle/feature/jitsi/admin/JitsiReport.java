@@ -86,31 +86,31 @@ record JitsiReport(
 
     record Program(String name, int connected) {}
 
-    private static final OutputFields<Program> PROGRAM = OutputFields.<Program>of()
-            .with("name", OutputSchema.TEXT, Program::name)
-            .with("connected", OutputSchema.NUMBER, Program::connected);
+    private static final OutputFields<Program> PROGRAM =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Program::name)
+                    .with("connected", OutputSchema.NUMBER, Program::connected));
 
-    private static final OutputFields<Bridge> BRIDGE = OutputFields.<Bridge>of()
-            .with("name", OutputSchema.TEXT, Bridge::name)
-            .with("node", OutputSchema.TEXT, Bridge::node)
-            .with("state", OutputSchema.TEXT, Bridge::state)
-            .optional("stress", OutputSchema.TEXT, Bridge::stress);
+    private static final OutputFields<Bridge> BRIDGE =
+            OutputFields.of(fields -> fields.with("name", OutputSchema.TEXT, Bridge::name)
+                    .with("node", OutputSchema.TEXT, Bridge::node)
+                    .with("state", OutputSchema.TEXT, Bridge::state)
+                    .optional("stress", OutputSchema.TEXT, Bridge::stress));
 
-    private static final OutputFields<JitsiReport> INSTALLATION = OutputFields.<JitsiReport>of()
-            .with("domain", OutputSchema.TEXT, report -> report.installation.domain())
+    private static final OutputFields<JitsiReport> INSTALLATION = OutputFields.of(fields -> fields.with(
+                    "domain", OutputSchema.TEXT, report -> report.installation.domain())
             .with("rooms", OutputSchema.TEXT, report -> report.installation.rooms())
             .optional("tokens", OutputSchema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
             .with("focus", OutputSchema.list(OutputSchema.TEXT), JitsiReport::focus)
             .with("bridges", OutputSchema.list(BRIDGE), JitsiReport::bridges)
             .with("features", OutputSchema.list(OutputSchema.TEXT), JitsiReport::features)
             .with("programs", OutputSchema.list(PROGRAM), JitsiReport::programs)
-            .with("missing", OutputSchema.list(OutputSchema.TEXT), JitsiReport::missing);
+            .with("missing", OutputSchema.list(OutputSchema.TEXT), JitsiReport::missing));
 
-    static final OutputFields<List<JitsiReport>> ALL = OutputFields.<List<JitsiReport>>of()
-            .with("installations", OutputSchema.list(INSTALLATION), all -> all)
-            .withText(all -> all.isEmpty()
-                    ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
-                    : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n")));
+    static final OutputFields<List<JitsiReport>> ALL =
+            OutputFields.of(fields -> fields.with("installations", OutputSchema.list(INSTALLATION), all -> all)
+                    .withText(all -> all.isEmpty()
+                            ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
+                            : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n"))));
 
     static JitsiReport of(
             JitsiInstallation installation,

@@ -9,7 +9,10 @@ import org.trestle.runtime.config.ConfigurationException;
 /** Registers the notifications about alarms, by mail and webhook, with the node. */
 public final class NotificationCapability {
     public static final Capability<Parts> DECLARATION = Capability.builder(Parts.class)
-            .commands(NotificationCommands::definitions, (node, parts) -> new NotificationCommands(parts.notifier()))
+            .commands(
+                    "xmpp alarms test",
+                    NotificationCommands::definitions,
+                    (node, parts) -> new NotificationCommands(parts.notifier()))
             .install((node, parts) -> node.hooks().addSecrets(parts::secrets))
             .options(NotificationConfig.REFERENCE, NotificationConfig::read)
             .liveTable("alarms-told", "It lists the alarms that have been sent. A restored cluster must send its own.")

@@ -13,10 +13,10 @@ import org.trestle.runtime.shell.ConsoleException;
 
 /** The {@code xmpp alarms test} command. */
 public final class NotificationCommands implements Subsystem {
-    private static final OutputFields<TestResult> ANSWER = OutputFields.<TestResult>of()
-            .with("way", OutputSchema.TEXT, TestResult::channel)
-            .with("works", OutputSchema.FLAG, TestResult::works)
-            .with("answer", OutputSchema.TEXT, TestResult::response);
+    private static final OutputFields<TestResult> ANSWER =
+            OutputFields.of(fields -> fields.with("way", OutputSchema.TEXT, TestResult::channel)
+                    .with("works", OutputSchema.FLAG, TestResult::works)
+                    .with("answer", OutputSchema.TEXT, TestResult::response));
 
     private static final OutputFields<List<TestResult>> ANSWERS = OutputFields.lines(
                     "ways",
