@@ -314,6 +314,8 @@ final class AtomixLog implements ReplicatedLog {
             history.start();
             membership.announce();
             session.start();
+            // Atomix starts the election timer in a task that is already queued.
+            raft.getThreadContext().execute(maintenance.election()::expireIfAlone);
             scheduleCheck();
             started.complete(null);
         });

@@ -47,6 +47,16 @@ final class ElectionTimer {
         }
     }
 
+    /** Lets the only voter of a cluster elect itself without a timeout, because it has no leader to wait for. */
+    void expireIfAlone() {
+        if (raft.getRaftRole() instanceof FollowerRole role
+                && raft.getCluster().getActiveMemberStates().isEmpty()
+                && running(role) instanceof Scheduled atomix) {
+            atomix.cancel();
+            await(role, 0);
+        }
+    }
+
     /**
      * Starts an election now because the leader is gone. Any running election timer is cancelled first. If it were left
      * to fire, this follower would end up with two timers, and would keep starting elections despite a healthy leader.

@@ -41,6 +41,20 @@ final class ElectionLivenessTest {
     }
 
     @Test
+    void theOnlyVoterLeadsWithoutAnElectionTimeout(@TempDir Path directory) {
+        LogCrashScenario scenario = new LogCrashScenario(directory);
+        EngineCluster cluster = scenario.cluster;
+        for (Start start : List.of(Start.BOOTSTRAP, Start.RESUME)) {
+            Node node = cluster.start(1, start);
+            RaftContext raft = node.log().context();
+            cluster.timers.advance(raft.getElectionTimeout().dividedBy(2));
+            assertEquals(RaftServer.Role.LEADER, raft.getRole(), start.name());
+            scenario.commit(node, 1);
+            cluster.kill(node);
+        }
+    }
+
+    @Test
     void aLeaderThatHandsOverWithItsFirstCommitAppliesIt(@TempDir Path directory) throws IOException {
         LogCrashScenario scenario = stoppedCluster(directory);
         EngineCluster cluster = scenario.cluster;
