@@ -22,7 +22,7 @@ public record JanusInstallation(Path program, Path videoRoom, Path webSockets) {
         if (!Files.isExecutable(program)) {
             throw new IOException(
                     program + " does not exist; install it with \"apt install janus\". Debian 13 lacks that "
-                            + "package, so add the source of Debian 12 first, as \"Set up Janus\" in how-to/spaces.md shows");
+                            + "package, so add the source of Debian 12 first, as \"Host larger calls with Janus\" in how-to/spaces.md shows");
         }
         Path real = program.toRealPath();
         List<Path> libraries = new ArrayList<>();
