@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +38,7 @@ import org.trestle.operations.web.JsonTree;
 import org.trestle.operations.web.TestHttpServer;
 import org.trestle.runtime.console.ApiCommandCall;
 import org.trestle.runtime.console.CommandCatalog;
+import org.trestle.runtime.console.CommandGroup;
 import org.trestle.runtime.console.Confirmation;
 import org.trestle.runtime.console.ConsoleCommand;
 import org.trestle.runtime.console.RecordingTerminal;
@@ -55,6 +57,7 @@ final class CommandRouteTest {
     private final WebCommandExecutor executor = new WebCommandExecutor(1);
     private final CountDownLatch slow = new CountDownLatch(1);
     private final CountDownLatch begun = new CountDownLatch(1);
+    private final List<String> builders = new CopyOnWriteArrayList<>();
     private FakeNode node;
     private TestAdminAccounts adminAccounts;
     private TestHttpServer server;
@@ -73,7 +76,16 @@ final class CommandRouteTest {
             }
             return Confirmation.of("at last");
         }));
-        server = new TestHttpServer(new CommandRoute(CommandCatalog.of(verbs), adminAccounts.administrators, executor));
+        CommandGroup rare = CommandGroup.lazy(
+                "rare",
+                () -> {
+                    builders.add(Thread.currentThread().getName());
+                    return List.of(
+                            ConsoleCommand.change("rare", "", "is seldom used", request -> Confirmation.of("done")));
+                },
+                null);
+        server = new TestHttpServer(new CommandRoute(
+                new CommandCatalog(List.of(CommandGroup.of(verbs), rare)), adminAccounts.administrators, executor));
         post("xmpp/domain", "{\"domain-name\":\"example.com\"}");
     }
 
@@ -104,6 +116,18 @@ final class CommandRouteTest {
         String error = JsonTree.of(answer.body()).at("error").text();
         assertEquals(status, answer.statusCode(), error);
         assertTrue(error.contains(words), error);
+    }
+
+    @Test
+    void onlyAnAuthorizedRequestForACommandBuildsItsGroupAndNotOnAnEventLoop() throws Exception {
+        assertEquals(200, get("xmpp/callbridge/list").statusCode());
+        assertEquals(401, server.post("/api/v2/rare", "").statusCode());
+        assertEquals(List.of(), builders);
+
+        assertEquals(200, post("rare", "{}").statusCode());
+        assertEquals(200, post("rare", "{}").statusCode());
+        assertEquals(1, builders.size());
+        assertTrue(builders.getFirst().contains("web-change"), builders.getFirst());
     }
 
     @Test

@@ -28,7 +28,7 @@ import org.trestle.deploy.support.client.TestComponent;
 @Tag("system")
 final class LoadedClassesIT {
     /** Counts only Trestle's classes, including its lambdas, because the others vary with Java's version and the processor. */
-    private static final int MAX_OWN_CLASSES = 7_000;
+    private static final int MAX_OWN_CLASSES = 6_500;
 
     private static final String SECRET = "k3Jx9vQp2LmZ7w";
 

@@ -38,8 +38,7 @@ public final class CommandCatalog {
     }
 
     /** Returns the first command with exactly these words, or null. */
-    @Nullable
-    ConsoleCommand<?> named(List<String> words) {
+    public @Nullable ConsoleCommand<?> named(List<String> words) {
         for (CommandGroup group : groups) {
             ConsoleCommand<?> command = group.named(words);
             if (command != null) {

@@ -4,19 +4,19 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.admin.web.body.JsonResponses;
 import org.trestle.admin.web.body.JsonRoute;
-import org.trestle.admin.web.body.LazyCachedResponseBody;
 import org.trestle.admin.web.body.RequestBodyParser;
 import org.trestle.admin.web.login.AdminAuthenticator;
 import org.trestle.admin.web.login.AdminPrincipal;
@@ -45,15 +45,16 @@ public final class CommandRoute implements JsonRoute {
     /** The maximum body size in bytes, enough for a file with 100,000 users. */
     private static final int MAX_BODY_BYTES = 4 << 20;
 
-    /** The commands by their paths. The first request has them built off the event loop. */
-    private final LazyCachedResponseBody<Map<String, ConsoleCommand<?>>> verbs;
+    private final CommandCatalog verbs;
+
+    /** The commands that have been requested, by their paths. */
+    private final Map<String, ConsoleCommand<?>> known = new ConcurrentHashMap<>();
 
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
 
     public CommandRoute(CommandCatalog verbs, AdminAuthenticator administrators, WebCommandExecutor executor) {
-        this.verbs = new LazyCachedResponseBody<>(
-                () -> verbs.all().stream().collect(Collectors.toMap(CommandRoute::path, Function.identity())));
+        this.verbs = verbs;
         this.administrators = administrators;
         this.executor = executor;
     }
@@ -110,12 +111,26 @@ public final class CommandRoute implements JsonRoute {
 
     @Override
     public CompletionStage<HttpRouteResponse> answer(HttpRequest request) {
-        return verbs.get().thenCompose(byPath -> authorize(request, byPath.get(request.path())));
+        return administrators.authorize(
+                request,
+                ConsoleCommand.Permission.LOOK,
+                caller -> find(request, caller)
+                        .thenCompose(verb -> dispatch(request, verb.orElse(null), caller))
+                        .exceptionally(CommandRoute::busy));
     }
 
-    private CompletionStage<HttpRouteResponse> authorize(HttpRequest request, @Nullable ConsoleCommand<?> verb) {
-        ConsoleCommand.Permission needed = verb == null ? ConsoleCommand.Permission.LOOK : verb.permission();
-        return administrators.authorize(request, needed, caller -> dispatch(request, verb, caller));
+    /** The first search for a command can build its group, so it runs in the pool that the command will probably use. */
+    private CompletionStage<Optional<ConsoleCommand<?>>> find(HttpRequest request, AdminPrincipal caller) {
+        ConsoleCommand<?> verb = known.get(request.path());
+        if (verb != null) {
+            return CompletableFuture.completedFuture(Optional.of(verb));
+        }
+        return executor.run(request.method().equals("GET") ? ConsoleCommand.Permission.LOOK : caller.right(), () -> {
+            Optional<ConsoleCommand<?>> found = Optional.ofNullable(verbs.named(
+                    List.of(request.path().substring(PREFIX.length()).split("/", -1))));
+            found.ifPresent(command -> known.put(request.path(), command));
+            return found;
+        });
     }
 
     private CompletionStage<HttpRouteResponse> dispatch(
@@ -123,6 +138,9 @@ public final class CommandRoute implements JsonRoute {
         if (verb == null) {
             return HttpRoute.now(JsonResponses.error(
                     HttpResponseStatus.NOT_FOUND, "there is no such command; /api/openapi.json lists all commands"));
+        }
+        if (!caller.right().covers(verb.permission())) {
+            return HttpRoute.now(administrators.readOnlyError(caller));
         }
         boolean get = isReadOnly(verb) && request.method().equals("GET");
         if (!get && !(takesBody(verb) && request.method().equals("POST"))) {
@@ -139,8 +157,7 @@ public final class CommandRoute implements JsonRoute {
         if (!isReadOnly(verb)) {
             log.info("client={} user={} runs \"{}\"", request.client().getHostString(), caller.name(), verb.words());
         }
-        return executor.run(verb.permission(), () -> run(verb, request, get, caller))
-                .exceptionally(CommandRoute::busy);
+        return executor.run(verb.permission(), () -> run(verb, request, get, caller));
     }
 
     private static HttpRouteResponse run(

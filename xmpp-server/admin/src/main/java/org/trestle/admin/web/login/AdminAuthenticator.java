@@ -160,7 +160,8 @@ public final class AdminAuthenticator {
         });
     }
 
-    private HttpRouteResponse readOnlyError(AdminPrincipal caller) {
+    /** Returns the answer to a caller who may only read, and has asked for a change. */
+    public HttpRouteResponse readOnlyError(AdminPrincipal caller) {
         return errors.error(
                 HttpResponseStatus.FORBIDDEN,
                 caller.name() + " has read-only access and cannot make changes or see secrets: its role is "
