@@ -167,6 +167,19 @@ final class QuickstartTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("selection")
+    void waitsForAProcessThatHasNotLoadedItsProgramYet() throws Exception {
+        // As after a fork, the command line does not name the node's directory yet.
+        program(root.resolve("bin/setsid"), """
+                #!/usr/bin/env bash
+                COMMAND=$(printf '%q ' "$@") exec bash -c 'sleep 1; eval "exec /usr/bin/setsid $COMMAND"'
+                """);
+
+        assertEndsWithRunning("bridge, node1, node2, node3", run(0, "--detach"));
+    }
+
+    @Test
     void stopsItsProcessesWhenANodeFailsToJoin() throws Exception {
         program(root.resolve("deploy/target/trestle/bin/xmpp"), ALONE);
         String output = run(1, "--detach");
