@@ -31,7 +31,7 @@ enum PublishedWorkload {
     MEMORY(
             "Memory with equal work",
             "--only memory --chat-clients 1000 --seconds 30",
-            "The clients of [the chat](#chat) use each server for {seconds} s after its start, without saturating it."),
+            "The clients of [the chat](#chat) offer each server 300 messages/s for {seconds} s after its start."),
     MEETINGS(
             "Meetings",
             "--only meetings,growth,rooms --meetings 200 --warm-up 120 --seconds 6 --samples 5",
