@@ -70,6 +70,10 @@ public final class ResumingUser implements AutoCloseable {
         timer.execute(() -> client.presence(call, "in the call"));
     }
 
+    public void leave(String call) {
+        timer.execute(() -> client.leave(call));
+    }
+
     /** Sends a message, or queues it until the session has resumed. Does not block. */
     public void send(String to, String id) {
         timer.execute(() -> client.message(to, id, "Can you hear me?"));

@@ -1,9 +1,11 @@
 package org.trestle.deploy.connector;
 
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jivesoftware.whack.ExternalComponentManager;
 import org.xmpp.component.Component;
 import org.xmpp.component.ComponentException;
@@ -14,7 +16,7 @@ import org.xmpp.packet.Packet;
 import org.xmpp.packet.Presence;
 
 /** A Whack bridge that keeps the library's reconnection; see {@link StockBridgesIT}. */
-final class WhackStockBridge implements Component {
+public final class WhackStockBridge implements Component {
     private final Set<JID> participants = ConcurrentHashMap.newKeySet();
     private final ExternalComponentManager manager;
     private final String domain;
@@ -24,6 +26,14 @@ final class WhackStockBridge implements Component {
     private WhackStockBridge(ExternalComponentManager manager, String domain) {
         this.manager = manager;
         this.domain = domain;
+    }
+
+    /** Returns the command line that runs this program. */
+    public static List<String> command(String domain, String secret, String host, int port) {
+        return Stream.concat(
+                        BeaconProgram.java(WhackStockBridge.class).stream(),
+                        Stream.of(domain, secret, host, Integer.toString(port)))
+                .toList();
     }
 
     public static void main(String[] arguments) throws ComponentException {

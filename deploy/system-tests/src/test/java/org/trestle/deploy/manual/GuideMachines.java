@@ -131,14 +131,19 @@ final class GuideMachines {
     /** Runs a program of the test's host in a machine's network, also while that machine is off. */
     String inNetworkOf(String host, String... command) {
         try {
-            return Shell.run(Stream.concat(network.wrapper(number(host)).stream(), Stream.of(command))
-                    .toArray(String[]::new));
+            return Shell.run(inNetworkOf(host, List.of(command)).toArray(String[]::new));
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new AssertionError(interrupted);
         }
+    }
+
+    /** Returns the command line that runs a program of the test's host in a machine's network. */
+    List<String> inNetworkOf(String host, List<String> command) {
+        return Stream.concat(network.wrapper(number(host)).stream(), command.stream())
+                .toList();
     }
 
     /** Gives these hosts a newer package. Machines that boot from now on have only that one. */
