@@ -5,14 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.StateFullException;
-import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.sim.TestTables;
 
 /**
  * Runs a node in its own process with a small heap. The arguments are the data directory, the node number, and one of:
@@ -45,8 +42,7 @@ final class FullStateProcess {
     private static void run(String[] args) throws Exception {
         LoopbackCluster nodes = new LoopbackCluster();
         Path data = Path.of(args[0]);
-        ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1]))
-                .withTables(TestTables.CATALOG.with(Map.of("of-account.offline", TableKind.DURABLE_STATE))));
+        ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1])));
         nodes.until(() -> node.serving() ? "" : node.status().toString());
         switch (args[2]) {
             case "fill" -> fill(nodes, node, data);
