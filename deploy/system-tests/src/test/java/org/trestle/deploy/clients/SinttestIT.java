@@ -76,6 +76,8 @@ final class SinttestIT {
     void form() throws IOException {
         cluster = ProcessCluster.of(5222, i -> NETWORK + i, i -> List.of()).withCheapJava();
         cluster.form();
+        // Smack's tests of discovery assume that a new room is public, which XEP-0045 does not require.
+        cluster.node(1).command("xmpp", "room", "defaults", "set", "--public", "on");
         cluster.node(2)
                 .commandWithInput(
                         PASSWORD + "\n",
