@@ -243,7 +243,7 @@ final class HostileClientsIT {
         cluster.node(1).command("xmpp", "reach", "open", "guests", "all");
         cluster.node(1)
                 .commandWithInput(
-                        "admin\n",
+                        HostileVisitor.PASSWORD + "\n",
                         "xmpp",
                         "user",
                         "add",
@@ -293,7 +293,7 @@ final class HostileClientsIT {
         HostileVisitor.ACCOUNTS.forEach(name -> cluster.addUser(name, HostileVisitor.PASSWORD));
         cluster.addUser(HostileVisitor.ACCOMPLICE, HostileVisitor.PASSWORD);
         try (RawClient admin = RawClient.tls(cluster.node(1), "127.0.0.1")) {
-            admin.login(ProcessCluster.DOMAIN, "admin", "admin");
+            admin.login(ProcessCluster.DOMAIN, "admin", HostileVisitor.PASSWORD);
             String command = "<iq type='set' id='add' to='" + ProcessCluster.DOMAIN + "'><command "
                     + "xmlns='http://jabber.org/protocol/commands' node='http://jabber.org/protocol/admin#add-user'";
             for (String name : HostileVisitor.GUESTS) {
