@@ -216,6 +216,7 @@ final class PackageIT {
     }
 
     @Test
+    @Timeout(1200)
     void thePreparationObeysThePolicyReportsItsFailureAndIsRepeatedAtTheNextStart() throws Exception {
         bootWithPackage();
         shell("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d");
@@ -233,14 +234,17 @@ final class PackageIT {
 
         shell("sed -i /TMPDIR/d " + dropIn + " && systemctl daemon-reload && systemctl restart trestle; " + awaitEnd);
         assertFalse(shell("trestle doctor || true").contains("preparation"));
-        String showOrigin = "cat /usr/lib/trestle/lib/classes.jsa.origin";
-        String origin = shell(showOrigin);
+        assertContains("node.aot is current", shell("trestle prepare --if-outdated"));
+        String showOrigins = "cat /usr/lib/trestle/lib/*.origin";
+        String origins = shell(showOrigins);
 
-        shell(SystemdMachines.UPDATE_JAVA + "; " + awaitEnd);
-        assertEquals(origin, shell(showOrigin), "the policy forbids the preparation");
+        // With little memory, the service prepares the quick form.
+        shell("echo 'MemAvailable: 2000000 kB' >/meminfo && echo BindReadOnlyPaths=/meminfo:/proc/meminfo >>" + dropIn);
+        shell("systemctl daemon-reload; " + SystemdMachines.UPDATE_JAVA + "; " + awaitEnd);
+        assertEquals(origins, shell(showOrigins), "the policy forbids the preparation");
         shell("rm /usr/sbin/policy-rc.d; " + SystemdMachines.UPDATE_JAVA + "; " + awaitEnd);
-        assertNotEquals(origin, shell(showOrigin));
-        assertContains("is current", shell("trestle prepare --if-outdated"));
+        assertNotEquals(origins, shell(showOrigins));
+        assertContains("classes.jsa is current", shell("trestle prepare --quick --if-outdated"));
     }
 
     /** The layouts of docs/how-to/install.md. Each script moves the data of a stopped node. */
