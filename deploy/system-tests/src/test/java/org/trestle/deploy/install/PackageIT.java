@@ -417,11 +417,12 @@ final class PackageIT {
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "the runtime is removed");
     }
 
+    /** Release 1.6.0 is the last one that runs on the Java of Debian 12. */
     @Test
     @Tag(RootOverlay.DEBIAN_12)
     void aHostWithoutJava25KeepsItsNodeUntilItGetsThePackageWithARuntime() throws Exception {
         copyBothPackages();
-        Files.copy(ReleasedBuild.LAST.debian(), machine.resolve("released.deb"));
+        Files.copy(ReleasedBuild.V1_6_0.debian(), machine.resolve("released.deb"));
         runInside("dpkg", "-i", "/released.deb");
         Process released = start();
         runInside("xmpp", "domain", "example.com");
@@ -429,13 +430,13 @@ final class PackageIT {
 
         String refusal = runInside("sh", "-c", "! apt-get install /plain.deb 2>&1");
         assertTrue(refusal.contains("openjdk-25-jre-headless"), refusal);
-        assertTrue(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
+        assertTrue(runInside("trestle", "version").contains(ReleasedBuild.V1_6_0.reportedVersion()));
         assertTrue(runInside("xmpp", "callbridge", "list").contains("cb1"));
 
         stop(released);
         runInside("dpkg", "-i", "/complete.deb");
         Process upgraded = start();
-        assertFalse(runInside("trestle", "version").contains(ReleasedBuild.LAST.reportedVersion()));
+        assertFalse(runInside("trestle", "version").contains(ReleasedBuild.V1_6_0.reportedVersion()));
         assertTrue(runInside("xmpp", "callbridge", "list").contains("cb1"));
         stop(upgraded);
     }
