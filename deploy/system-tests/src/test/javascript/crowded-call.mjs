@@ -31,7 +31,7 @@ async function showCall() {
   const person = (name, account, more) => ({ name, account, identity: account ? "user" : "guest", audible: false, shows: "nothing", hand: 0, here: true, ...more });
   const own = new LocalMedia({ audio: { on: true, id: "" }, video: { on: true, id: "" }, speaker: "" });
   const call = Object.assign(new EventTarget(), {
-    own, name: "Ann Archer", admission: { name: "All hands" }, isSpace: true, isWaiting: false, isExtended: true, hasWaitingRoom: true, features: ["hosting"], requests: [],
+    own, client: new EventTarget(), name: "Ann Archer", admission: { name: "All hands" }, isSpace: true, isWaiting: false, isExtended: true, hasWaitingRoom: true, features: ["hosting"], requests: [],
     self: person("Ann Archer", "ann@example.com", { owner: true, moderator: true }),
     people: new Map(Array.from({ length: 49 }, (_, index) => [`call@cb1/${index}`, person(`${first[index % 7]} ${last[Math.floor(index / 7)]}`,
       index % 3 ? `${first[index % 7].toLowerCase()}.${index}@example.com` : "", { audible: index % 4 === 0, hand: index === 15 ? 1 : 0 })])),
