@@ -101,9 +101,9 @@ async function visit() {
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();
-  // Whether users find this node depends on the resolvers of the machine; its relay has no public address.
+  // Whether users find this node depends on the resolvers of the machine; nobody has used its relay.
   await page.locator(".questions li").filter({ hasText: "Can users log in?" }).waitFor();
-  await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? not verified" }).waitFor();
+  await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? not in use" }).waitFor();
   for (const question of await page.locator(".questions li").all()) {
     const [own, answer] = await Promise.all([question.boundingBox(), question.locator("> :last-child").boundingBox()]);
     if (answer.x - own.x > own.width / 2) throw new Error("an answer is nearer to the next question than to its own");
