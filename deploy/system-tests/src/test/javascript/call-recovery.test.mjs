@@ -166,6 +166,16 @@ for (const [event, name] of [["restarts", "cb1"], ["is replaced", "cb2"]]) {
   });
 }
 
+for (const [author, mark, people] of [["bridge", "", 0], ["server", '<withdrawn xmlns="urn:trestle:calls:0"/>', 1]]) {
+  test(`a participant whose departure the ${author} reports is ${people ? "kept for a rejoin" : "dropped at once"}`, async (t) => {
+    const guest = await joinCall(t, LAN);
+    guest.server.send("presence", `type="unavailable" from="${guest.call.admission.call}/ann"`,
+      `<x xmlns="http://jabber.org/protocol/muc#user"><item affiliation="none" role="none"/>${mark}</x>`);
+    await guest.silenceWithin(5_000);
+    assert.equal(guest.call.people.size, people);
+  });
+}
+
 test("a join does not wait for its timeout when the call moves", async (t) => {
   const guest = await joinCall(t, LAN);
   guest.server.bridge.isPaused = true;

@@ -351,8 +351,9 @@ export class Call extends EventTarget {
   #presence(presence) {
     const from = presence.getAttribute('from') ?? '', type = presence.getAttribute('type');
     if (!from.startsWith(`${this.admission.call}/`)) return;
-    // The bridge adds this element. A departure without it comes from a server that has lost the bridge.
-    const deliberate = presence.getElementsByTagNameNS(OCCUPANT, 'x').length > 0;
+    // A server that has lost the bridge omits this element, or marks it.
+    const details = presence.getElementsByTagNameNS(OCCUPANT, 'x').item(0);
+    const deliberate = details !== null && !details.getElementsByTagNameNS(CALLS, 'withdrawn').length;
     const known = this.people.get(from);
     if (from === this.#ownJid) {
       this.#ownPresence(presence, deliberate);

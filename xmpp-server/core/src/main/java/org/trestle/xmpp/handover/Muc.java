@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.protocol.call.CallProtocol;
 import org.trestle.protocol.jid.Jid;
 import org.trestle.protocol.stanza.Iq;
 import org.trestle.protocol.stanza.Message;
@@ -22,6 +23,10 @@ public final class Muc {
     static final Element DESTRUCTION = Element.of("query", OWNER)
             .child(Element.of("destroy", OWNER).build())
             .build();
+
+    /** Tells a client that the server reports a departure in place of the bridge, so media that still flows may continue. */
+    private static final Element WITHDRAWN =
+            Element.of("withdrawn", CallProtocol.NAMESPACE).build();
 
     private Muc() {}
 
@@ -144,8 +149,11 @@ public final class Muc {
                 .attribute("role", "none")
                 .child("reason", reason)
                 .build();
-        Element.Builder removal =
-                Element.of("x", USER).child(item).child(status("110")).child(status("333"));
+        Element.Builder removal = Element.of("x", USER)
+                .child(item)
+                .child(status("110"))
+                .child(status("333"))
+                .child(WITHDRAWN);
         return Presence.of(Presence.Type.UNAVAILABLE, occupant, user, removal.build());
     }
 
@@ -159,7 +167,7 @@ public final class Muc {
                 Presence.Type.UNAVAILABLE,
                 occupant,
                 user,
-                Element.of("x", USER).child(item).build());
+                Element.of("x", USER).child(item).child(WITHDRAWN).build());
     }
 
     private static Element status(String code) {

@@ -99,10 +99,10 @@ final class CallAgreementTest extends StreamDrainerFixture {
                 .map(each -> each.content().xml())
                 .toList();
         assertEquals(1, own.size(), received::toString);
-        assertTrue(own.getFirst().matches("(?s).*" + reason + ".*'110'.*'333'.*"), own::toString);
+        assertTrue(own.getFirst().matches("(?s).*" + reason + ".*'110'.*'333'.*<withdrawn .*"), own::toString);
         received.stream()
                 .filter(each -> each instanceof Presence && !occupant.equals(each.from()))
-                .forEach(other -> assertTrue(other.content().xml().contains("role='none'"), other::toString));
+                .forEach(other -> assertTrue(other.content().xml().matches(".*role='none'.*<withdrawn .*"), other::toString));
     }
 
     @ParameterizedTest
