@@ -66,7 +66,8 @@ try {
   await inspect(page, "console");
   assert.equal(await page.evaluate(() => fetch("/api/sso/passwords").then(({ status }) => status)), 401);
   await page.getByRole("link", { name: "Use single sign-on" }).click();
-  await page.waitForURL((url) => url.origin !== origin);
+  // If Glewlwyd has a session, its page shows the form early, and clears the password when a further request is answered.
+  await page.waitForURL((url) => url.origin !== origin, { waitUntil: "networkidle" });
   await page.locator("#username").fill("alice");
   await page.locator("#password").fill(process.env.PASSWORD);
   await page.keyboard.press("Enter");
