@@ -145,7 +145,10 @@ final class GuideUpgradeIT {
         start(ONE_ADDRESS, WhackStockBridge.command(domainOf(ONE_ADDRESS), SECRET, machines.address("xmpp1"), 5223));
         List<String> example = new ArrayList<>(List.of(
                 Programs.PYTHON,
-                ReleasedBuild.LAST.distribution().resolve("conf/examples/bridge.py").toString(),
+                ReleasedBuild.LAST
+                        .distribution()
+                        .resolve("conf/examples/bridge.py")
+                        .toString(),
                 domainOf(EXAMPLE),
                 Files.writeString(scratch.resolve("secret"), SECRET).toString(),
                 "--ca",
@@ -208,8 +211,8 @@ final class GuideUpgradeIT {
     /** Checks that new messages pass through these bridges, that the cluster knows their calls, and that nobody has left any call. */
     private void awaitCalls(String stage, List<String> bridges) {
         round++;
-        Supplier<Stream<String>> expected =
-                () -> bridges.stream().flatMap(bridge -> USERS.stream().map(user -> user + " " + messageId(user, bridge)));
+        Supplier<Stream<String>> expected = () ->
+                bridges.stream().flatMap(bridge -> USERS.stream().map(user -> user + " " + messageId(user, bridge)));
         await(
                 "messages arrive after " + stage,
                 () -> !departures.isEmpty() || expected.get().allMatch(received::contains));

@@ -102,7 +102,8 @@ final class CallAgreementTest extends StreamDrainerFixture {
         assertTrue(own.getFirst().matches("(?s).*" + reason + ".*'110'.*'333'.*<withdrawn .*"), own::toString);
         received.stream()
                 .filter(each -> each instanceof Presence && !occupant.equals(each.from()))
-                .forEach(other -> assertTrue(other.content().xml().matches(".*role='none'.*<withdrawn .*"), other::toString));
+                .forEach(other ->
+                        assertTrue(other.content().xml().matches(".*role='none'.*<withdrawn .*"), other::toString));
     }
 
     @ParameterizedTest
