@@ -31,12 +31,13 @@ function installClock(t) {
 async function joinCall(t, roundTripMillis, prepare = () => undefined) {
   const clock = installClock(t), line = new Line(roundTripMillis), connections = [], server = new Server(connections);
   Object.assign(globalThis, { WebSocket: socketClass(line, server), RTCPeerConnection: peerConnectionClass(line, connections) });
+  prepare(server, connections);
   const own = Object.assign(new EventTarget(), { track: () => null, isLive: (source) => source === "microphone" });
   const client = new Client(["node1", "node2"], "bob@example.com", "password");
   const call = new Call(client, server.ticket(), { name: "Bob", own, hand: false, policy: "all" });
   const guest = {
     line, connections, server, call, ended: "",
-    hasSound: () => Boolean(call.media?.remote(`${call.admission.call}/ann`)?.tracks.microphone.connection.carriesMedia && server.bridge.published?.carriesMedia),
+    hasSound: () => Boolean(call.media?.remote(`${call.admission.call}/ann`)?.tracks.microphone?.connection.carriesMedia && server.bridge.published?.carriesMedia),
     openConnections: () => connections.filter(({ signalingState }) => signalingState !== "closed").length,
     /** Lets time pass, and returns for how much of it the guest did not hear or was not heard. */
     async silenceWithin(millis) {
@@ -58,7 +59,6 @@ async function joinCall(t, roundTripMillis, prepare = () => undefined) {
     guest.ended = detail.reason;
     call.leave(true);
   });
-  prepare(server, connections);
   client.start().then(() => call.enter());
   guest.startMillis = await guest.silenceWithin(5_000 + 30 * roundTripMillis);
   return guest;
@@ -173,6 +173,14 @@ for (const [author, mark, people] of [["bridge", "", 0], ["server", '<withdrawn 
       `<x xmlns="http://jabber.org/protocol/muc#user"><item affiliation="none" role="none"/>${mark}</x>`);
     await guest.silenceWithin(5_000);
     assert.equal(guest.call.people.size, people);
+  });
+
+  test(`at a third-party bridge, the page ${people ? "rejoins" : "ends the call"} when the ${author} reports its own departure`, async (t) => {
+    const guest = await joinCall(t, LAN, (server) => { server.bridge.isThirdParty = true; });
+    guest.server.send("presence", `type="unavailable" from="${guest.call.admission.call}/bob"`,
+      `<x xmlns="http://jabber.org/protocol/muc#user"><item affiliation="none" role="none"/><status code="110"/>${mark}</x>`);
+    await guest.silenceWithin(5_000);
+    assert.deepEqual([guest.ended, guest.server.bridge.joins], people ? ["", 2] : ["bridge", 1]);
   });
 }
 

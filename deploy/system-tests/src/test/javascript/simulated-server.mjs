@@ -2,6 +2,7 @@
 // participant "ann" is always in the call.
 
 const CALLS = 'xmlns="urn:trestle:calls:0"', MEDIA = 'xmlns="urn:trestle:calls:media:0"', MANAGEMENT = 'xmlns="urn:xmpp:sm:3"';
+const MUC = "http://jabber.org/protocol/muc";
 
 const parse = (text) => new DOMParser().parseFromString(text, "text/xml").documentElement;
 const error = (condition) => `<error type="cancel"><${condition} xmlns="urn:ietf:params:xml:ns:xmpp-stanzas"/></error>`;
@@ -35,8 +36,8 @@ export class Server {
   }
 
   ticket() {
-    const { jid, instance } = this.bridge;
-    return { call: jid, name: "Planning", nickname: "bob", ticket: "ticket", instance };
+    const { jid, instance, isThirdParty } = this.bridge;
+    return { call: jid, name: "Planning", nickname: "bob", ticket: isThirdParty ? "" : "ticket", instance };
   }
 
   send(name, attributes, content = "") {
@@ -93,6 +94,7 @@ class Bridge {
   instance = String(++instances);
   features = "hosting replacement";
   isPaused = false;
+  isThirdParty = false;
   /** The errors with which joins and replacement connections are refused, if any. */
   joinRefusal = "";
   replacementRefusal = "";
@@ -143,6 +145,7 @@ class Bridge {
     const announce = (nickname, session, content = "") => this.server.send("presence", `from="${this.jid}/${nickname}"`,
       `<media ${CALLS} audio="on" video="nothing"/><participant ${CALLS} session="${session}">${content}</participant>`);
     this.leaveCause = presence.getElementsByTagName("leave")[0]?.getAttribute("cause");
+    if (this.isThirdParty) return this.#plainPresence(presence);
     if (!presence.getElementsByTagName("ticket").length) return;
     if (this.joinRefusal) return this.server.send("presence", `type="error" from="${this.jid}/bob"`, error(this.joinRefusal));
     this.endStay();
@@ -150,6 +153,13 @@ class Bridge {
     this.#current = 0;
     announce("ann", "ann");
     announce("bob", ++this.joins, `<joined mode="janus" waiting-room="false" receipt="receipt" features="${this.features}"/>`);
+  }
+
+  /** Answers as a room of XEP-0045 does, without any extension. */
+  #plainPresence(presence) {
+    if (presence.hasAttribute("type") || !presence.getElementsByTagNameNS(MUC, "x").length) return;
+    this.joins++;
+    for (const nickname of ["ann", "bob"]) this.server.send("presence", `from="${this.jid}/${nickname}"`, `<x xmlns="${MUC}#user"/>`);
   }
 
   #message(message) {
