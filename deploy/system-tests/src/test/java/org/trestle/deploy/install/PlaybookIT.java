@@ -318,6 +318,7 @@ final class PlaybookIT {
                 echo %s >secrets/operators.admin.password
                 echo %s >secrets/call-bridges.cb1.secret
                 echo %s >secrets/call-bridges.cb2.secret
+                echo 20481024 >secrets/spaces.standup.passcode
                 trestle settings apply export.conf
                 """.formatted(example.secret("admin"), example.secret("cb1"), example.secret("cb2")));
         assertEquals(export, machines.run(2, "trestle settings export"));
