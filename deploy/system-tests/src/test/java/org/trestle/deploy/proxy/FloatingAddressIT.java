@@ -55,7 +55,6 @@ import org.trestle.deploy.support.client.RestartTraffic;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(400)
 @Tag("system")
-@Tag("alone")
 final class FloatingAddressIT {
     private static final String ANONYMOUS_DOMAIN = "open.test";
     private static final int IDLE_CONNECTIONS = 5_000;
