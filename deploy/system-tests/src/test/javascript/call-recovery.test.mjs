@@ -175,7 +175,7 @@ for (const [author, mark, people] of [["bridge", "", 0], ["server", '<withdrawn 
     assert.equal(guest.call.people.size, people);
   });
 
-  test(`at a third-party bridge, the page ${people ? "rejoins" : "ends the call"} when the ${author} reports its own departure`, async (t) => {
+  test(`at a third-party bridge, the page ${people ? "rejoins" : "ends the call"} when the ${author} reports that the guest has left`, async (t) => {
     const guest = await joinCall(t, LAN, (server) => { server.bridge.isThirdParty = true; });
     guest.server.send("presence", `type="unavailable" from="${guest.call.admission.call}/bob"`,
       `<x xmlns="http://jabber.org/protocol/muc#user"><item affiliation="none" role="none"/><status code="110"/>${mark}</x>`);
