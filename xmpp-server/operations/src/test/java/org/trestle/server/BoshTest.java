@@ -52,7 +52,9 @@ final class BoshTest extends WebServers {
             assertEquals(EMPTY, BoshWire.get(first));
             String goodbye = BoshWire.get(alice.next("type='terminate'", message("bob@trestle.test/b", "three")));
             assertEquals("<body xmlns='http://jabber.org/protocol/httpbind' type='terminate'/>", goodbye);
-            assertTrue(BoshWire.get(second).contains("type='terminate'"));
+            // The answer is empty if the session has given up its turn between the message and the end.
+            String older = BoshWire.get(second);
+            assertTrue(older.equals(goodbye) || older.equals(EMPTY), older);
             bob.until("<body>three</body>");
             assertEquals(NOT_FOUND, alice.send(""));
         }

@@ -157,7 +157,17 @@ final class BoshTransportTest {
         assertTrue(answer.contains("<" + condition + " "), answer);
     }
 
-    /** Section 14.3: output that arises while no request is held is kept for the next request. */
+    /** Section 13. */
+    @Test
+    void acknowledgesTheTerminationOnTheHeldRequest() {
+        logIn("");
+        Request held = next("", "");
+        assertTrue(held.waits());
+        Request last = next("type='terminate'", "");
+        assertEquals(BODY + " type='terminate'/>", held.answer());
+        assertEquals(BODY + " type='terminate'/>", last.answer());
+    }
+
     @Test
     void refusesARequestRightAfterTermination() {
         open("");
@@ -175,6 +185,7 @@ final class BoshTransportTest {
                 .toCompletableFuture();
     }
 
+    /** Section 14.3: output that arises while no request is held is kept for the next request. */
     @Test
     void keepsOutputWhenTheHeldRequestDisconnects() {
         logIn("");
