@@ -173,7 +173,7 @@ async function reloadAfterAFailure() {
   const byName = await join(process.env.JOIN_NAME), byNode = await join(nodes[byName.node - 1]);
   const checked = byName.page.waitForResponse((response) => response.request().method() === "HEAD");
   await request(`KILL NODE${byName.node}`);
-  await Promise.all([byNode.page.getByText("Do not reload this page").waitFor(), checked]);
+  await Promise.all([byNode.page.getByText("Do not reload this page now: its address does not answer").waitFor(), checked]);
 
   const warning = byNode.page.waitForEvent("dialog");
   await byNode.page.evaluate(() => { setTimeout(() => location.reload()); });

@@ -1,4 +1,5 @@
-// Warns before a reload that would end the call, because the address of the page leads to a server that has failed.
+// Warns before a reload that would end the call, because the address of the page does not answer. Its server may have failed.
+// After a change of network, Firefox also sends requests over dead connections for some seconds, and a reload would hang.
 import {toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
 
