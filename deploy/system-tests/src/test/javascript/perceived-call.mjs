@@ -74,6 +74,14 @@ async function returnsWithoutScreen() {
 
 const devicesAreReleased = () => until("Ben's devices are released", () => ben.page.evaluate(() => window.capturing() === 0));
 
+/** Firefox keeps idle connections from a former address until their keepalive fails. A request over one hangs, so the page objects to a reload. */
+async function mayReload() {
+  const connections = String(shell(`ss -Htn state established dport = :${new URL(link).port}`)).trim().split("\n");
+  const [address] = /10\.78\.0\.\d+/.exec(shell("ip -o -4 address show uplink"));
+  return connections.every((each) => each.includes(`${address}:`))
+    && ben.page.evaluate(() => window.dispatchEvent(new Event("beforeunload", { cancelable: true })));
+}
+
 const ACTIONS = {
   microphone: toggle("microphone", "Microphone"),
   camera: toggle("camera", "Camera"),
@@ -91,6 +99,7 @@ const ACTIONS = {
   },
   async reload() {
     intent.screen = false;
+    await until("Ben may reload", mayReload);
     await ben.page.reload();
   },
   async leave() {
