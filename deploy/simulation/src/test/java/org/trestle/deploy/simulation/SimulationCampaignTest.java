@@ -106,6 +106,7 @@ class SimulationCampaignTest {
         return switch (defect) {
             case NO_COMMIT_FENCE -> 4788;
             case NO_LOG_COUNT -> 10547;
+            case JOURNAL_ALWAYS_SKIPPED -> 10099;
             case NO_REFUSAL_WAIT -> 479;
             case FILTER_MOVES_NEWEST_BLOCK -> 643;
             case BROKEN_LINK_DROPS_STANDBY -> 1099;
