@@ -55,6 +55,11 @@ final class BridgePairsIT {
     private static final String USER = "alice@" + ProcessCluster.DOMAIN;
     private static final Duration HANG_TAKEOVER = Duration.ofSeconds(20);
 
+    /** The wait is long because Babbler's standby exits every 5 s, so a switch may include the start of its JVM. */
+    private static final Outcome SWITCHED = new Outcome("45s", "is now the active instance");
+
+    private static final Outcome NOT_SWITCHED = new Outcome("20s", "the switch has failed");
+
     private enum Event {
         HANG,
         EXIT,
@@ -65,6 +70,9 @@ final class BridgePairsIT {
         SWITCH,
         SWITCH_TO_HUNG_STANDBY
     }
+
+    /** How long a switch waits for the standby, and what it then answers. */
+    private record Outcome(String timeout, String answer) {}
 
     private record Term(int machine, long sinceMillis) {}
 
@@ -144,8 +152,7 @@ final class BridgePairsIT {
                 // The operator has to replace a program that ignores pings.
                 PROGRAMS.stream()
                         .filter(each -> !each.answersPings())
-                        .forEach(each ->
-                                assertSwitch(each, "is now the active instance").join());
+                        .forEach(each -> assertSwitch(each, SWITCHED).join());
                 long millis = awaitTakeover();
                 assertTrue(millis <= HANG_TAKEOVER.toMillis(), "the takeover took " + millis + " ms");
                 await(
@@ -191,12 +198,12 @@ final class BridgePairsIT {
                 network.dropNothing(victim.number);
             }
             case SWITCH -> {
-                switchAll("is now the active instance");
+                switchAll(SWITCHED);
                 awaitTakeover();
             }
             case SWITCH_TO_HUNG_STANDBY -> {
                 standby.signal("STOP");
-                switchAll("the switch has failed");
+                switchAll(NOT_SWITCHED);
                 awaitAnswers();
                 standby.signal("CONT");
             }
@@ -207,16 +214,18 @@ final class BridgePairsIT {
         }
     }
 
-    private void switchAll(String expected) {
+    private void switchAll(Outcome expected) {
         PROGRAMS.stream().map(each -> assertSwitch(each, expected)).toList().forEach(CompletableFuture::join);
     }
 
-    private CompletableFuture<?> assertSwitch(BeaconProgram program, String expected) {
+    private CompletableFuture<?> assertSwitch(BeaconProgram program, Outcome expected) {
         return CompletableFuture.runAsync(
                 () -> {
-                    String answer = String.valueOf(
-                            active.node.tryCommand("xmpp", "callbridge", "switch", program.bridge(), "--wait", "20s"));
-                    assertTrue(answer.contains(expected), answer);
+                    String answer = String.valueOf(active.node.tryCommand(
+                            "xmpp", "callbridge", "switch", program.bridge(), "--wait", expected.timeout));
+                    assertTrue(
+                            answer.contains(expected.answer),
+                            () -> stage + ", " + program + ": " + answer + "\n" + standby.connector.log());
                 },
                 task -> new Thread(task).start());
     }
