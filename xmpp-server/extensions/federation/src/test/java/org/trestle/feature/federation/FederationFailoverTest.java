@@ -235,6 +235,7 @@ final class FederationFailoverTest {
                     .get(0)
                     .submit(() -> returning.onReturned(a.cluster.node(1 - node).id))
                     .sync();
+            TestCluster.awaitCondition("the port is open again", a.servers.get(node)::isReady);
             try (Wire carol = a.client(node, "carol")) {
                 carol.send(chat("bob@b.test/r", "last"));
                 assertEquals("last", bob.until("<body>(\\w+)<").group(1));
