@@ -42,6 +42,12 @@ final class PlaybookIT {
     private static final String SECOND_ADMIN = "eve { role = admin, password { file = \"secrets/admin\" } }";
     private static final int HOST_UNREACHABLE = 4;
 
+    /**
+     * The idle priority of the preparation has no effect in containers without the CPU controller, so three preparations
+     * would starve the nodes on this one host. {@link PackageIT} tests the preparation.
+     */
+    private static final String NO_PREPARATION = "systemctl mask trestle-prepare";
+
     private final TestResources closing = new TestResources();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private Namespaces network;
@@ -61,6 +67,7 @@ final class PlaybookIT {
         network = closing.add(Namespaces.open());
         machines = closing.add(new SystemdMachines(network, scratch));
         machines.bootAll();
+        onAll(NO_PREPARATION);
         closing.add(() -> onAll("journalctl --unit trestle --lines 500").forEach(System.out::println));
         example = new AnsibleExample(scratch.resolve("ansible"), network, machines);
         traffic = closing.add(new PlaybookTraffic(network));
@@ -92,6 +99,7 @@ final class PlaybookIT {
 
         machines.destroy(1);
         machines.boot(1);
+        machines.run(1, NO_PREPARATION);
         assertEquals(List.of(true, false, false), example.run(next));
         traffic.assertUninterrupted("the replacement");
         assertAllRun(NEXT_VERSION);
@@ -238,6 +246,7 @@ final class PlaybookIT {
         for (int node : ALL) {
             machines.boot(node);
         }
+        onAll(NO_PREPARATION);
         assertContains("allow-new", example.runExpecting(TASK_FAILED, debian, "--extra-vars=trestle_retries=2"));
 
         example.run(debian, "--extra-vars=trestle_backup=" + backup);
