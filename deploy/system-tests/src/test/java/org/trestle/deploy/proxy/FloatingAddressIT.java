@@ -329,13 +329,14 @@ final class FloatingAddressIT {
     }
 
     /** Asks the kernel how many connections to the first address are left, because reading thousands of TLS sockets takes seconds. */
-    private Duration awaitEstablished(int count, long begun) throws IOException, InterruptedException {
-        String[] command = {"ss", "-Htn", "state", "established", "dst", floating(1)};
-        while (Shell.run(command).lines().count() > count) {
-            assertTrue(
-                    System.nanoTime() - begun < Await.TIMEOUT.toNanos(), "more than " + count + " connections remain");
-            Thread.sleep(250);
-        }
+    private Duration awaitEstablished(int count, long begun) {
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "at most " + count + " connections remain",
+                () -> output("ss", "-Htn", "state", "established", "dst", floating(1))
+                                .lines()
+                                .count()
+                        <= count);
         return Duration.ofNanos(System.nanoTime() - begun);
     }
 
@@ -398,9 +399,13 @@ final class FloatingAddressIT {
     }
 
     private String output(int machine, String... command) {
+        return output(Stream.concat(network.wrapper(machine).stream(), Stream.of(command))
+                .toArray(String[]::new));
+    }
+
+    private static String output(String... command) {
         try {
-            return Shell.run(Stream.concat(network.wrapper(machine).stream(), Stream.of(command))
-                    .toArray(String[]::new));
+            return Shell.run(command);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         } catch (InterruptedException interrupted) {
